@@ -147,14 +147,26 @@ boolean_t disk_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 /* ---- kernel_caches.c */
 /* From now on the kernel gives large idle caches back.  MEMORY_BYTES is the machine's memory.  */
 void kernel_caches_prepare (vm_size_t memory_bytes);
+/* Returns the memory in the page tables of all tasks, as of a moment ago.  Never waits.  It can be
+   0 while half of the memory is free, or the kernel uses little.  */
+vm_size_t page_table_bytes (void);
+
+/* ---- spared.c */
+/* Protects the tasks that run already.  They are the node's servers.  */
+void protect_present_tasks (void);
+/* Returns whether init never ends TASK: a server, a disk, or a task for which an errand waits.  The
+   right stays the caller's.  */
+bool is_protected (mach_port_t task);
+/* From now on other programs are ended before TASK, while they have more memory together.  True:
+   the right is used up.  False: TASK is important already, or too many others are.  */
+bool mark_important (mach_port_t task);
+/* Returns whether TASK has that mark.  The right stays the caller's.  */
+bool is_important (mach_port_t task);
 
 /* ---- shortage.c */
 /* From now on programs are ended when little memory is left.  The programs that run already
    are spared: they are the node's servers.  So are disks.  */
 void shortage_prepare (void);
-/* From now on other programs are ended before TASK, while they have more memory together.  True:
-   the right is used up.  False: TASK is important already, or too many others are.  */
-bool shortage_mark_important (mach_port_t task);
 
 /* ---- session.c */
 extern char *const session_environment[]; /* of the first shell and of translators */

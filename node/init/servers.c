@@ -114,7 +114,7 @@ S_startup_procinit (mach_port_t server, mach_port_t reply_port, mach_msg_type_na
 kern_return_t
 S_startup_important_task (mach_port_t server, mach_port_t task)
 {
-  return shortage_mark_important (task) ? 0 : HURD_ENOMEM;
+  return mark_important (task) ? 0 : HURD_ENOMEM;
 }
 
 static boolean_t

@@ -2,7 +2,6 @@
 /* Ends programs when the machine has little memory left.  The kernel would let every task wait for
    a free page, and none would come.  */
 #include <pthread.h>
-#include <stdatomic.h>
 #include <sys/param.h>
 #include <time.h>
 #include <mach/gnumach.h>
@@ -38,6 +37,7 @@ enum {
   /* Ports, mappings, threads and waiting messages use the kernel's memory, which no task's size
      shows. Counting them takes time.  */
   KERNEL_PERCENT = 5,
+  TASK_TABLE_BYTES = 64 << 10, /* any task may have so much in page tables */
   PORT_BYTES = 170,
   PORTS_MANY = 20000,   /* in one task; fewer do not matter */
   MESSAGES_MANY = 1000, /* waiting for one task; nobody can tell how long they are */
@@ -50,30 +50,20 @@ enum {
   SUDDEN_PERCENT = 3,    /* growth of the kernel's memory, which a program must have caused */
   USUAL_PER_LOOK = 5000, /* it may grow by this part of the memory between two looks */
   LOOKS_PER_COUNT = 5,
-  PROTECTED_MAX = 64,
-  IMPORTANT_MAX = 16,
   LOOKED_AT_MAX = 8192, /* tasks */
 };
-
-static struct
-{
-  mach_port_t tasks[PROTECTED_MAX];
-  unsigned count;
-} spared;
-
-/* Send rights to tasks such as netmsg, dead names, or null.  The answering thread changes them.  */
-static _Atomic mach_port_t important[IMPORTANT_MAX];
 
 static vm_size_t memory_bytes; /* of the machine, with those that the kernel uses */
 
 static struct
 {
   bool few_are_free, last_are_free, may_stall;
-  vm_size_t missing;   /* bytes by which the available memory is below LAST_PERCENT */
-  bool none_is_large;  /* end_large has found no program to end */
-  unsigned stalled_ms; /* tasks have waited at least so long for a page */
-  vm_size_t kernel;    /* bytes that the kernel uses itself */
-  vm_size_t usual;     /* the same without a sudden growth */
+  vm_size_t missing;    /* bytes by which the available memory is below LAST_PERCENT */
+  bool none_is_large;   /* end_large has found no program to end */
+  unsigned stalled_ms;  /* tasks have waited at least so long for a page */
+  vm_size_t kernel;     /* bytes that the kernel uses itself */
+  vm_size_t usual;      /* the same without a sudden growth */
+  vm_size_t old_tables; /* bytes of page tables from before the shortage, or the last victim */
 } memory;
 
 static void
@@ -102,24 +92,8 @@ look_at_memory (void)
     memory.usual = memory.kernel;
   else
     memory.usual += memory_bytes / USUAL_PER_LOOK;
-}
-
-static bool
-is_protected (mach_port_t task)
-{
-  for (unsigned i = 0; i < spared.count; i++)
-    if (spared.tasks[i] == task)
-      return true;
-  return task == mach_task_self () || is_disk (task) || errand_waits_for (task);
-}
-
-static bool
-is_important (mach_port_t task)
-{
-  for (unsigned i = 0; i < IMPORTANT_MAX; i++)
-    if (important[i] == task)
-      return MACH_PORT_VALID (task);
-  return false;
+  if (!memory.few_are_free || page_table_bytes () < memory.old_tables)
+    memory.old_tables = page_table_bytes ();
 }
 
 /* An important task gets time to give its memory back by itself.  */
@@ -127,20 +101,6 @@ static bool
 may_end (mach_port_t task)
 {
   return !is_protected (task) && (memory.last_are_free || !is_important (task));
-}
-
-bool
-shortage_mark_important (mach_port_t task)
-{
-  mach_port_type_t type;
-
-  for (unsigned i = 0; i < IMPORTANT_MAX && MACH_PORT_VALID (task) && !is_important (task); i++)
-    if (mach_port_type (mach_task_self (), important[i], &type) || !(type & MACH_PORT_TYPE_SEND))
-      {
-        mach_port_deallocate (mach_task_self (), atomic_exchange (&important[i], task));
-        return true;
-      }
-  return false;
 }
 
 /* Returns how many messages wait for TASK.  A few count only if nothing else explains the
@@ -258,32 +218,68 @@ pause_ms (unsigned ms)
   nanosleep (&pause, NULL);
 }
 
+/* Ends the program whose COUNTER grows most during one look.  */
+static bool
+end_fastest (const mach_port_t *tasks, unsigned count, int64_t (*counter) (mach_port_t task))
+{
+  static int64_t before[LOOKED_AT_MAX];
+  int64_t most = 0;
+  unsigned fastest = 0;
+
+  for (unsigned i = 0; i < count; i++)
+    before[i] = counter (tasks[i]);
+  pause_ms (LOOK_MS);
+  for (unsigned i = 0; i < count; i++)
+    {
+      int64_t growth = is_protected (tasks[i]) ? 0 : counter (tasks[i]) - before[i];
+      if (growth > most)
+        {
+          most = growth;
+          fastest = i;
+        }
+    }
+  if (most == 0 || !may_end (tasks[fastest]))
+    return false;
+  end_task (tasks[fastest]);
+  return true;
+}
+
 /* Ends the program that makes the kernel work most.  Asks for no map and no port of a task: one
    that waits for memory can have them locked.  */
 static bool
 end_busiest (const mach_port_t *tasks, unsigned count, unsigned most)
 {
-  static int64_t before_us[LOOKED_AT_MAX];
-  int64_t busiest_us = 0;
-  unsigned busiest = 0;
-
-  for (unsigned i = 0; i < count; i++)
-    before_us[i] = usage_kernel_us (tasks[i]);
-  pause_ms (LOOK_MS);
-  for (unsigned i = 0; i < count; i++)
-    {
-      int64_t us = is_protected (tasks[i]) ? 0 : usage_kernel_us (tasks[i]) - before_us[i];
-      if (us > busiest_us)
-        {
-          busiest_us = us;
-          busiest = i;
-        }
-    }
-  if (busiest_us == 0 || !may_end (tasks[busiest]))
+  if (!end_fastest (tasks, count, usage_kernel_us))
     return false;
-  end_task (tasks[busiest]);
   report ("little memory is left; ended the program that filled the kernel's");
   memory.usual = memory.kernel;
+  return true;
+}
+
+/* Returns 0 for a task whose faults are too few to explain many page tables.  */
+static int64_t
+many_faults (mach_port_t task)
+{
+  int64_t faults = usage_faults (task);
+
+  return is_important (task) || faults * vm_page_size < memory_bytes / 100 * LARGE_PERCENT ? 0
+                                                                                           : faults;
+}
+
+/* Page tables outlast their mappings, and the kernel does not tell whose they are.  Only a fault
+   makes one.  So this ends the program that faults most, if the tables take much memory and still
+   grow.  */
+static bool
+end_table_maker (const mach_port_t *tasks, unsigned count)
+{
+  vm_size_t tables = page_table_bytes (), percent = memory_bytes / 100;
+
+  if (tables <= count * TASK_TABLE_BYTES + percent * KERNEL_PERCENT
+      || tables <= memory.old_tables + percent * SMALL_PERCENT
+      || !end_fastest (tasks, count, many_faults))
+    return false;
+  report ("little memory is left, and page tables grow; ended the program with most faults");
+  memory.old_tables = tables;
   return true;
 }
 
@@ -426,6 +422,8 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
 
   if (sum <= much)
     {
+      if (end_table_maker (tasks, count))
+        return true;
       much = memory_bytes / 100 * KERNEL_PERCENT;
       sum = message_bytes (tasks, count);
       if (sum > much && (sum = measure_messages (tasks, count, bytes)) == 0 && memory.last_are_free
@@ -470,16 +468,21 @@ end_above (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach
   return true;
 }
 
-/* Ends one large program.  Resident sizes come first, because they are quickly known.  The exact
-   count takes seconds for hundreds of tasks.  So once it has found nothing, only end_largest
-   repeats it.  */
+/* Ends one large program.  Resident sizes come first, because they are quickly known; but not if
+   they miss more memory than they show.  The exact count takes seconds for hundreds of tasks.  So
+   once it has found nothing, only end_largest repeats it.  */
 static bool
 end_large (const mach_port_t *tasks, unsigned count, unsigned most)
 {
+  static vm_size_t bytes[LOOKED_AT_MAX];
   vm_size_t large = memory_bytes / 100 * LARGE_PERCENT;
 
-  return end_above (tasks, count, usage_resident_bytes, large)
-         || (!memory.none_is_large && end_above (tasks, count, kept_bytes, large));
+  if (memory.none_is_large)
+    return end_above (tasks, count, usage_resident_bytes, large);
+  bool is_hidden
+      = message_bytes (tasks, count) > measure (tasks, count, usage_resident_bytes, bytes);
+  return end_above (tasks, count, is_hidden ? kept_bytes : usage_resident_bytes, large)
+         || end_above (tasks, count, is_hidden ? usage_resident_bytes : kept_bytes, large);
 }
 
 /* Calls END with all tasks, and with MOST.  */
@@ -561,8 +564,7 @@ watch (void *unused)
 void
 shortage_prepare (void)
 {
-  mach_port_t *tasks;
-  mach_msg_type_number_t count = all_tasks (&tasks), info_count = HOST_BASIC_INFO_COUNT;
+  mach_msg_type_number_t info_count = HOST_BASIC_INFO_COUNT;
   struct host_basic_info info = { 0 };
   mach_port_t host = mach_host_self ();
   pthread_t thread;
@@ -571,9 +573,7 @@ shortage_prepare (void)
   mach_port_deallocate (mach_task_self (), host);
   memory_bytes = info.memory_size;
 
-  /* The rights stay, so no other task gets one of these names.  */
-  for (mach_msg_type_number_t i = 0; i < count && spared.count < PROTECTED_MAX; i++)
-    spared.tasks[spared.count++] = tasks[i];
+  protect_present_tasks ();
   errands_prepare ();
   kernel_caches_prepare (memory_bytes);
   if (pthread_create (&thread, NULL, watch, NULL))

@@ -24,15 +24,29 @@ usage_resident_bytes (mach_port_t task)
              : 0;
 }
 
+/* All counts are 0 if TASK has ended.  */
+static struct task_events_info
+events_of (mach_port_t task)
+{
+  struct task_events_info events = { 0 };
+  mach_msg_type_number_t count = TASK_EVENTS_INFO_COUNT;
+
+  task_info (task, TASK_EVENTS_INFO, (task_info_t)&events, &count);
+  return events;
+}
+
 vm_size_t
 usage_touched_bytes (mach_port_t task)
 {
-  struct task_events_info events;
-  mach_msg_type_number_t count = TASK_EVENTS_INFO_COUNT;
+  struct task_events_info events = events_of (task);
 
-  return task_info (task, TASK_EVENTS_INFO, (task_info_t)&events, &count) == KERN_SUCCESS
-             ? (events.zero_fills + events.cow_faults) * vm_page_size
-             : 0;
+  return (events.zero_fills + events.cow_faults) * vm_page_size;
+}
+
+int64_t
+usage_faults (mach_port_t task)
+{
+  return events_of (task).faults;
 }
 
 vm_size_t

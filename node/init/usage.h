@@ -17,6 +17,9 @@ vm_size_t usage_resident_bytes (mach_port_t task);
 /* Returns how much new memory TASK has touched in its life.  */
 vm_size_t usage_touched_bytes (mach_port_t task);
 
+/* Returns how many page faults TASK has had in its life.  */
+int64_t usage_faults (mach_port_t task);
+
 /* Returns a quick estimate of TASK's memory, which also holds after such a search.  It is too high
    for a task that has lived long.  */
 vm_size_t usage_possible_bytes (mach_port_t task);

@@ -17,7 +17,10 @@ enum {
   WIDE_BYTES = 1 << 30,
   SHARERS = 12,
   SHARED_BYTES = 8 << 20,
-  CHANGED_PERCENT = 30
+  CHANGED_PERCENT = 30,
+  BYSTANDER_PERCENT = 3, /* init takes such a program for a large one */
+  TABLES_SLOW_PERCENT = 17,
+  TABLES_US = 10000, /* init does not notice so slow a growth of the kernel's memory */
 };
 
 static void
@@ -134,6 +137,46 @@ take_ports (void)
 
   for (;;)
     mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port);
+}
+
+/* Each round leaves two page tables in the kernel.  The program reads only one page.  */
+static void
+take_page_tables (void)
+{
+  int fd = open ("/bin/busybox", O_RDONLY);
+
+  for (uintptr_t at = UINT64_C (1) << 40;; at += WIDE_BYTES)
+    {
+      volatile char *page = mmap ((void *)at, PAGE_BYTES, PROT_READ, MAP_SHARED | MAP_FIXED, fd, 0);
+
+      (void)*page;
+      munmap ((void *)page, PAGE_BYTES);
+      if (available_percent () < TABLES_SLOW_PERCENT)
+        usleep (TABLES_US);
+    }
+}
+
+/* Runs TAKE beside an idle program whose size is larger.  The full DISK lends its memory.  */
+static void
+test_beside_larger (int disk, void (*take) (void), const char *name)
+{
+  struct sysinfo now;
+
+  sysinfo (&now);
+  long pieces = howmany (now.totalram / 100 * BYSTANDER_PERCENT, PIECE_BYTES);
+  ftruncate (disk, lseek (disk, -pieces * PIECE_BYTES, SEEK_END));
+  pid_t idle = fork ();
+  if (idle == 0)
+    {
+      while (pieces-- > 0)
+        take_piece ();
+      _exit (raise (SIGSTOP));
+    }
+  waitpid (idle, NULL, WUNTRACED);
+  test_ended (take, name);
+  check (kill (idle, SIGCONT) == 0 && status_in_time (idle) == 0,
+         "... and not one that looks larger", "it has ended");
+  fill (disk);
 }
 
 /* A reply waits for a stopped program.  That message does not hold the missing memory.  */
@@ -348,7 +391,9 @@ main (void)
   test_ended (wait_and_take_slowly, "a program that waits for a page is ended beside a full disk");
   test_hidden_beside_stopped ();
   test_hidden_behind_sharers ();
-  test_ended (take_from_children, "a program that keeps the pages of others is ended");
+  test_beside_larger (disk, take_from_children,
+                      "a program that keeps the pages of others is ended");
+  test_beside_larger (disk, take_page_tables, "a program that makes page tables slowly is ended");
   test_ended (take_in_messages, "a program that keeps its pages in messages is ended");
   test_ended (take_in_moving_ports, "... also at ports that are on their way");
   test_pipes ();
