@@ -39,6 +39,15 @@ copy (int out, long out_offset, int in, long offset, size_t count)
   return done > 0 ? (long)done : result;
 }
 
+/* Returns 0 if FD is open for writing.  */
+static long
+check_writable (int fd)
+{
+  long flags = sys_fcntl (fd, F_GETFL, 0);
+
+  return flags < 0 ? flags : flags & (O_WRONLY | O_RDWR) ? 0 : -EBADF;
+}
+
 /* Without OFFSET, the position of IN moves.  */
 long
 sys_sendfile (int out, int in, long *offset, size_t count)
@@ -47,7 +56,7 @@ sys_sendfile (int out, int in, long *offset, size_t count)
 
   if (from < 0)
     return offset || from == -ESPIPE ? -EINVAL : from;
-  result = copy (out, AT_FILE_POSITION, in, from, count);
+  result = copy (out, AT_FILE_POSITION, in, from, count) ?: check_writable (out);
   if (result > 0 && offset)
     *offset = from + result;
   else if (result > 0)

@@ -406,7 +406,7 @@ sys_setitimer (int which, const struct itimerval *new, struct itimerval *old)
   timer->clock = timer->runs_on = interval_timers[which].clock;
   timer->event
       = (struct kernel_sigevent){ .signal = interval_timers[which].signal, .notify = SIGEV_SIGNAL };
-  timer->interval_ns = posix_timespec_ns (&interval);
+  timer->interval_ns = next_ns || which != ITIMER_REAL ? posix_timespec_ns (&interval) : 0;
   set_next (timer, next_ns);
   posix_unlock (&signal_state.lock);
   signal_thread_wake ();

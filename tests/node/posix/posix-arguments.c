@@ -255,6 +255,8 @@ test_flags (void)
   wants (ppoll (&none, 1, &before_now, NULL), EINVAL, "ppoll-for-a-negative-time");
   wants (setitimer (ITIMER_REAL, &(struct itimerval){ .it_value.tv_usec = 1L << 61 }, NULL), EINVAL,
          "setitimer-with-too-many-microseconds");
+  wants (sendfile (pipes[0], fd, &(off_t){ 1L << 30 }, 1), EBADF,
+         "sendfile-of-nothing-to-a-reader");
   wants (prctl (12345), EINVAL, "prctl-with-an-unknown-option");
   wants (syscall (SYS_tkill, -1, 0), EINVAL, "tkill-of-a-negative-id");
   wants (signalfd (-2, &(sigset_t){ 0 }, 0), EBADF, "signalfd-of-a-negative-descriptor");

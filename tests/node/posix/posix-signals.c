@@ -357,8 +357,10 @@ test_timer (void)
     pause ();
   check (caught >= 4 && seconds () - start < 2, "setitimer", "%d after %.2f s", caught,
          seconds () - start);
-  timer = (struct itimerval){ { 0, 0 }, { 0, 0 } };
+  timer.it_value = (struct timeval){ 0, 0 };
   setitimer (ITIMER_REAL, &timer, NULL);
+  check (getitimer (ITIMER_REAL, &timer) == 0 && timer.it_interval.tv_usec == 0,
+         "a disarmed timer has no interval", "%ld us", (long)timer.it_interval.tv_usec);
   caught = 0;
   start = seconds ();
   alarm (1);
