@@ -39,7 +39,9 @@ enum {
   KERNEL_PERCENT = 5,
   TASK_TABLE_BYTES = 64 << 10, /* any task may have so much in page tables */
   PORT_BYTES = 170,
-  PORTS_MANY = 20000,   /* in one task; fewer do not matter */
+  PORTS_MANY = 20000, /* in one task; fewer do not matter */
+  MAPPING_BYTES = 170,
+  MAPPINGS_FEW = 1000,  /* any program may have so many */
   MESSAGES_MANY = 1000, /* waiting for one task; nobody can tell how long they are */
   MESSAGES_FEW = 2,     /* so many replies may wait for any stopped program */
   MESSAGE_GUESS_BYTES = 1 << 20,
@@ -119,12 +121,13 @@ count_kernel_bytes (mach_port_t task)
 {
   vm_size_t ports, messages = usage_messages (task, &ports);
 
-  if (messages >= MESSAGES_MANY || usage_has_many_mappings (task)
-      || usage_threads (task) >= THREADS_MANY)
+  if (messages >= MESSAGES_MANY || ports == USAGE_COUNTLESS || usage_threads (task) >= THREADS_MANY)
     return memory_bytes / 2;
-  if (ports == USAGE_COUNTLESS)
+  vm_size_t mappings = usage_mappings (task);
+  if (mappings == USAGE_COUNTLESS)
     return memory_bytes / 2;
-  return ports < PORTS_MANY ? 0 : ports * PORT_BYTES;
+  return (ports < PORTS_MANY ? 0 : ports * PORT_BYTES)
+         + (mappings < MAPPINGS_FEW ? 0 : mappings * MAPPING_BYTES);
 }
 
 /* The same, but 0 if TASK keeps its map locked.  */
@@ -418,12 +421,12 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
   static vm_size_t bytes[LOOKED_AT_MAX];
   static unsigned looks;
   vm_size_t much = memory_bytes / 100 * PROGRAMS_PERCENT;
-  vm_size_t sum = measure (tasks, count, usage_resident_bytes, bytes);
 
+  if (end_table_maker (tasks, count))
+    return true;
+  vm_size_t sum = measure (tasks, count, usage_resident_bytes, bytes);
   if (sum <= much)
     {
-      if (end_table_maker (tasks, count))
-        return true;
       much = memory_bytes / 100 * KERNEL_PERCENT;
       sum = message_bytes (tasks, count);
       if (sum > much && (sum = measure_messages (tasks, count, bytes)) == 0 && memory.last_are_free

@@ -99,8 +99,8 @@ usage_kept_bytes (mach_port_t task)
   return pages * vm_page_size;
 }
 
-bool
-usage_has_many_mappings (mach_port_t task)
+vm_size_t
+usage_mappings (mach_port_t task)
 {
   vm_address_t at = 0;
   vm_size_t size;
@@ -113,10 +113,10 @@ usage_has_many_mappings (mach_port_t task)
   for (int i = 0; i < MAPPINGS_MANY; i++, at += size)
     {
       if (vm_region (task, &at, &size, &protection, &most, &inheritance, &shared, &name, &offset))
-        return false;
+        return i;
       drop_port (name);
     }
-  return true;
+  return USAGE_COUNTLESS;
 }
 
 unsigned

@@ -29,8 +29,9 @@ vm_size_t usage_possible_bytes (mach_port_t task);
    for each task.  The call is slow, and waits while TASK's map is locked.  */
 vm_size_t usage_kept_bytes (mach_port_t task);
 
-/* Returns whether TASK has more mappings than Linux allows.  Waits while its map is locked.  */
-bool usage_has_many_mappings (mach_port_t task);
+/* Returns how many mappings TASK has, or USAGE_COUNTLESS if they are more than Linux allows.  Waits
+   while its map is locked.  */
+vm_size_t usage_mappings (mach_port_t task);
 
 /* Returns how many threads TASK has; 1 if the kernel does not tell.  */
 unsigned usage_threads (mach_port_t task);

@@ -8,6 +8,8 @@
 #include "shortage.h"
 #include "tasks.h"
 
+#define FAR_ADDRESS (UINT64_C (1) << 40)
+
 enum {
   REQUEST_BYTES = 32 << 20,
   TIGHT_PERCENT = 15, /* pipes take enough of that for init to end any program */
@@ -19,8 +21,10 @@ enum {
   SHARED_BYTES = 8 << 20,
   CHANGED_PERCENT = 30,
   BYSTANDER_PERCENT = 3, /* init takes such a program for a large one */
-  TABLES_SLOW_PERCENT = 17,
-  TABLES_US = 10000, /* init does not notice so slow a growth of the kernel's memory */
+  MAPPINGS = 40000,
+  MAPPINGS_AT_ONCE = 50,
+  SLOW_PERCENT = 17,
+  SLOW_US = 10000, /* init does not notice so slow a growth of the kernel's memory */
 };
 
 static void
@@ -145,15 +149,45 @@ take_page_tables (void)
 {
   int fd = open ("/bin/busybox", O_RDONLY);
 
-  for (uintptr_t at = UINT64_C (1) << 40;; at += WIDE_BYTES)
+  for (uintptr_t at = FAR_ADDRESS;; at += WIDE_BYTES)
     {
       volatile char *page = mmap ((void *)at, PAGE_BYTES, PROT_READ, MAP_SHARED | MAP_FIXED, fd, 0);
 
       (void)*page;
       munmap ((void *)page, PAGE_BYTES);
-      if (available_percent () < TABLES_SLOW_PERCENT)
-        usleep (TABLES_US);
+      if (available_percent () < SLOW_PERCENT)
+        usleep (SLOW_US);
     }
+}
+
+/* Each child makes fewer mappings than Linux allows, and touches none.  All end when init has
+   ended a child.  */
+static void
+take_mappings (void)
+{
+  int ready[2];
+  char byte;
+
+  setpgid (0, 0);
+  while (waitpid (-1, NULL, WNOHANG) <= 0 && pipe (ready) == 0)
+    {
+      if (fork () == 0)
+        {
+          for (vm_address_t i = 0; i < MAPPINGS; i++)
+            {
+              vm_allocate (mach_task_self (), &(vm_address_t){ FAR_ADDRESS + 2 * i * PAGE_BYTES },
+                           PAGE_BYTES, FALSE);
+              if (i % MAPPINGS_AT_ONCE == 0 && available_percent () < SLOW_PERCENT)
+                usleep (SLOW_US);
+            }
+          close (ready[1]);
+          pause ();
+        }
+      close (ready[1]);
+      read (ready[0], &byte, 1);
+      close (ready[0]);
+    }
+  kill (0, SIGKILL);
 }
 
 /* Runs TAKE beside an idle program whose size is larger.  The full DISK lends its memory.  */
@@ -337,6 +371,9 @@ test_kernel_memory_returns (int disk)
       mach_msg (&message, MACH_SEND_MSG, sizeof message, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
     }
   mach_port_get_receive_status (mach_task_self (), port, &status);
+  sysinfo (&now);
+  check (now.totalram == before.totalram, "the kernel's memory counts in the machine's",
+         "%lu bytes became %lu", before.totalram, now.totalram);
   check (status.mps_msgcount >= bytes / PAGE_BYTES, "many messages wait in the kernel", "only %u",
          status.mps_msgcount);
   mach_port_destroy (mach_task_self (), port);
@@ -394,6 +431,7 @@ main (void)
   test_beside_larger (disk, take_from_children,
                       "a program that keeps the pages of others is ended");
   test_beside_larger (disk, take_page_tables, "a program that makes page tables slowly is ended");
+  test_beside_larger (disk, take_mappings, "programs with many mappings each are ended");
   test_ended (take_in_messages, "a program that keeps its pages in messages is ended");
   test_ended (take_in_moving_ports, "... also at ports that are on their way");
   test_pipes ();
