@@ -283,7 +283,7 @@ sys_linkat (int old_dirfd, const char *old_path, int new_dirfd, const char *new_
       error = link_node (node, new_dirfd, new_path);
       drop_port (node);
     }
-  else if (error == HURD_EROFS) /* an ro mount may hide the node; the new directory can say EXDEV */
+  else if (error == HURD_EROFS) /* a confined ro mount; dir_link knows the right error, as EXDEV */
     error = link_node (file, new_dirfd, new_path);
   drop_port (file);
   return posix_error (error);

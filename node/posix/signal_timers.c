@@ -336,7 +336,7 @@ sys_timer_settime (int id, int flags, const struct itimerspec *new, struct itime
     return -EINVAL;
   if (old)
     *old = (struct itimerspec){ timespec_of (timer->interval_ns), timespec_of (left_ns (timer)) };
-  timer->interval_ns = interval; /* OLD and NEW may be the same */
+  timer->interval_ns = next ? interval : 0; /* OLD and NEW may be the same */
   timer->overrun = 0;
   timer->runs_on
       = timer->clock == CLOCK_REALTIME && !(flags & TIMER_ABSTIME) ? CLOCK_MONOTONIC : timer->clock;
@@ -406,6 +406,7 @@ sys_setitimer (int which, const struct itimerval *new, struct itimerval *old)
   timer->clock = timer->runs_on = interval_timers[which].clock;
   timer->event
       = (struct kernel_sigevent){ .signal = interval_timers[which].signal, .notify = SIGEV_SIGNAL };
+  /* Linux keeps the interval of a disarmed timer only if that timer counts processor time.  */
   timer->interval_ns = next_ns || which != ITIMER_REAL ? posix_timespec_ns (&interval) : 0;
   set_next (timer, next_ns);
   posix_unlock (&signal_state.lock);
