@@ -7,9 +7,9 @@ NODE_HEAP_COUNTED := -include node/heap/counted.h
 NODE_HEAP := $(B)/node/heap/heap.o $(B)/node/heap/memory.o
 
 .SECONDEXPANSION:
-$(B)/node/heap/%.o: node/heap/%.c node/heap/heap.h $$(NODE_HEADERS)
+$(B)/node/heap/%.o: node/heap/%.c node/heap/heap.h mach/machine_bytes.h $$(NODE_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only $(WARN) -c -o $@ $<
+	$(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only -I. $(WARN) -c -o $@ $<
 
 # Without __SANITIZE_ADDRESS__, the heap uses its slabs under the sanitizer, too.
 $(B)/host/tests/node-heap: tests/node/heap/test_heap.c node/heap/heap.c node/heap/heap.h

@@ -154,8 +154,8 @@ vm_size_t page_table_bytes (void);
 /* ---- spared.c */
 /* Protects the tasks that run already.  They are the node's servers.  */
 void protect_present_tasks (void);
-/* Returns whether init never ends TASK: a server, a disk, or a task for which an errand waits.  The
-   right stays the caller's.  */
+/* Returns whether init never ends TASK: a server, a disk, or a task for which errand_run still
+   waits.  The right stays the caller's.  */
 bool is_protected (mach_port_t task);
 /* From now on other programs are ended before TASK, while they have more memory together.  True:
    the right is used up.  False: TASK is important already, or too many others are.  */

@@ -5,12 +5,12 @@
 #include <sys/param.h>
 #include <time.h>
 #include <mach/gnumach.h>
-#include <mach/mach_host.h>
 #include <mach/vm_statistics.h>
 #include <hurd/process.h>
 #include <hurd_abi.h>
 #include "init.h"
 #include "usage.h"
+#include "mach/machine_bytes.h"
 
 enum {
   LOOK_MS = 50,
@@ -60,12 +60,13 @@ static vm_size_t memory_bytes; /* of the machine, with those that the kernel use
 static struct
 {
   bool few_are_free, last_are_free, may_stall;
-  vm_size_t missing;    /* bytes by which the available memory is below LAST_PERCENT */
-  bool none_is_large;   /* end_large has found no program to end */
-  unsigned stalled_ms;  /* tasks have waited at least so long for a page */
-  vm_size_t kernel;     /* bytes that the kernel uses itself */
-  vm_size_t usual;      /* the same without a sudden growth */
-  vm_size_t old_tables; /* bytes of page tables from before the shortage, or the last victim */
+  vm_size_t missing;   /* bytes by which the available memory is below LAST_PERCENT */
+  bool none_is_large;  /* end_large has found no program to end */
+  unsigned stalled_ms; /* tasks have waited at least so long for a page */
+  vm_size_t kernel;    /* bytes that the kernel uses itself */
+  vm_size_t usual;     /* the same without a sudden growth */
+  /* Bytes in page tables when the shortage began, or when init last ended a program for them.  */
+  vm_size_t old_tables;
 } memory;
 
 static void
@@ -94,7 +95,8 @@ look_at_memory (void)
     memory.usual = memory.kernel;
   else
     memory.usual += memory_bytes / USUAL_PER_LOOK;
-  if (!memory.few_are_free || page_table_bytes () < memory.old_tables)
+  if (!memory.few_are_free || available >= memory_bytes / 100 * FEW_PERCENT
+      || page_table_bytes () < memory.old_tables)
     memory.old_tables = page_table_bytes ();
 }
 
@@ -259,14 +261,13 @@ end_busiest (const mach_port_t *tasks, unsigned count, unsigned most)
   return true;
 }
 
-/* Returns 0 for a task whose faults are too few to explain many page tables.  */
+/* Returns the faults of TASK beyond those that are too few to explain many page tables.  */
 static int64_t
 many_faults (mach_port_t task)
 {
-  int64_t faults = usage_faults (task);
+  int64_t few = memory_bytes / 100 * LARGE_PERCENT / vm_page_size;
 
-  return is_important (task) || faults * vm_page_size < memory_bytes / 100 * LARGE_PERCENT ? 0
-                                                                                           : faults;
+  return is_important (task) ? 0 : MAX (usage_faults (task) - few, 0);
 }
 
 /* Page tables outlast their mappings, and the kernel does not tell whose they are.  Only a fault
@@ -472,7 +473,7 @@ end_above (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach
 }
 
 /* Ends one large program.  Resident sizes come first, because they are quickly known; but not if
-   they miss more memory than they show.  The exact count takes seconds for hundreds of tasks.  So
+   more memory has no known owner than they show.  The exact count takes seconds for hundreds of tasks.  So
    once it has found nothing, only end_largest repeats it.  */
 static bool
 end_large (const mach_port_t *tasks, unsigned count, unsigned most)
@@ -567,15 +568,9 @@ watch (void *unused)
 void
 shortage_prepare (void)
 {
-  mach_msg_type_number_t info_count = HOST_BASIC_INFO_COUNT;
-  struct host_basic_info info = { 0 };
-  mach_port_t host = mach_host_self ();
   pthread_t thread;
 
-  host_info (host, HOST_BASIC_INFO, (host_info_t)&info, &info_count);
-  mach_port_deallocate (mach_task_self (), host);
-  memory_bytes = info.memory_size;
-
+  memory_bytes = machine_bytes ();
   protect_present_tasks ();
   errands_prepare ();
   kernel_caches_prepare (memory_bytes);

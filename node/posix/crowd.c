@@ -6,6 +6,7 @@
 #define _GNU_SOURCE
 #include "resources.h"
 #include "files.h"
+#include "mach/machine_bytes.h"
 #include "process.h"
 #include <sys/param.h>
 #include <sys/syscall.h>
@@ -44,14 +45,13 @@ struct census
 static struct census
 take_census (void)
 {
-  static struct host_basic_info machine;
+  static vm_size_t memory_bytes;
   struct processor_set_basic_info set = { 0 };
-  mach_msg_type_number_t count = HOST_BASIC_INFO_COUNT;
+  mach_msg_type_number_t count = PROCESSOR_SET_BASIC_INFO_COUNT;
   mach_port_t host = mach_host_self (), name = MACH_PORT_NULL, same_host = MACH_PORT_NULL;
 
-  if (machine.memory_size == 0)
-    host_info (host, HOST_BASIC_INFO, (host_info_t)&machine, &count);
-  count = PROCESSOR_SET_BASIC_INFO_COUNT;
+  if (memory_bytes == 0)
+    memory_bytes = machine_bytes ();
   if (processor_set_default (host, &name) == KERN_SUCCESS)
     processor_set_info (name, PROCESSOR_SET_BASIC_INFO, &same_host, (processor_set_info_t)&set,
                         &count);
@@ -60,7 +60,7 @@ take_census (void)
   drop_port (host);
   return (struct census){ .tasks = set.task_count,
                           .load = set.load_average / LOAD_SCALE,
-                          .room = (long)(machine.memory_size / TASK_BYTES) - set.task_count };
+                          .room = (long)(memory_bytes / TASK_BYTES) - set.task_count };
 }
 
 static bool

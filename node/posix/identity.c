@@ -13,6 +13,7 @@
 #include <mach/vm_statistics.h>
 #include "files.h"
 #include "guard.h"
+#include "mach/machine_bytes.h"
 
 /* Reads the first word of /etc/hostname; "drove" if there is none.  Returns 0 or -EINTR.  */
 static long
@@ -84,19 +85,6 @@ get_loads (unsigned long loads[3])
     loads[i] = ((unsigned long)info.avenrun[i] << SI_LOAD_SHIFT) / LOAD_SCALE;
 }
 
-/* The counts of vm_statistics leave out the kernel's own pages, so their sum changes.  */
-static unsigned long
-memory_bytes (void)
-{
-  struct host_basic_info info = { 0 };
-  mach_msg_type_number_t count = HOST_BASIC_INFO_COUNT;
-  mach_port_t host = mach_host_self ();
-
-  host_info (host, HOST_BASIC_INFO, (host_info_t)&info, &count);
-  mach_port_deallocate (mach_task_self (), host);
-  return info.memory_size;
-}
-
 long
 sys_sysinfo (struct sysinfo *out)
 {
@@ -108,7 +96,7 @@ sys_sysinfo (struct sysinfo *out)
   get_loads (out->loads);
   out->mem_unit = 1;
   out->freeram = (unsigned long)pages.free_count * pages.pagesize;
-  out->totalram = memory_bytes ();
+  out->totalram = machine_bytes ();
   return 0;
 }
 

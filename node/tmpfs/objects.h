@@ -111,7 +111,7 @@ struct server
   uint64_t bytes_max;
   struct
   {
-    uint64_t memory_bytes;   /* heap_machine_bytes at the start; later results waver */
+    uint64_t memory_bytes;   /* of the machine */
     uint64_t withheld_bytes; /* of bytes_max; heap.max is the rest */
     uint64_t promised_bytes; /* of heap.used, for loans and mapped files; they may be untouched */
     uint64_t reported_promised_bytes; /* promised_bytes at the last size_adjust */

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Touching memory that others provide, and the watch over the threads that do so.  */
+#include "mach/machine_bytes.h"
 #include "mach/memory.h"
 #include "touch.h"
 #include <time.h>
 #include <mach/gnumach.h>
-#include <mach/mach_host.h>
 #include "guard.h"
 #include "posix_thread.h"
 #include "vm_traps.h"
@@ -168,17 +168,11 @@ end (struct touch *touch)
 static long
 pages_of (unsigned percent)
 {
-  static struct host_basic_info machine;
+  static vm_size_t memory_bytes;
 
-  if (machine.memory_size == 0)
-    {
-      mach_msg_type_number_t count = HOST_BASIC_INFO_COUNT;
-      mach_port_t host = mach_host_self ();
-
-      host_info (host, HOST_BASIC_INFO, (host_info_t)&machine, &count);
-      mach_port_deallocate (mach_task_self (), host);
-    }
-  return machine.memory_size / 100 * percent / vm_page_size;
+  if (memory_bytes == 0)
+    memory_bytes = machine_bytes ();
+  return memory_bytes / 100 * percent / vm_page_size;
 }
 
 bool

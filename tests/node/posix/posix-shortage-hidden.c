@@ -190,7 +190,8 @@ take_mappings (void)
   kill (0, SIGKILL);
 }
 
-/* Runs TAKE beside an idle program whose size is larger.  The full DISK lends its memory.  */
+/* Runs TAKE beside an idle program whose size is larger.  The file that fills the DISK shrinks
+   to make room for that program.  */
 static void
 test_beside_larger (int disk, void (*take) (void), const char *name)
 {
@@ -319,10 +320,12 @@ test_many_regions (void)
   struct sysinfo now;
 
   sysinfo (&now);
-  size_t bytes = now.freeram / FREE_BYTES_PER_REGION * PAGE_BYTES;
+  size_t bytes = now.totalram / FREE_BYTES_PER_REGION * PAGE_BYTES, at = 0;
   char *pages = mmap (NULL, bytes, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  for (size_t at = 0; at < bytes; at += 2 * PAGE_BYTES)
-    mprotect (pages + at, PAGE_BYTES, PROT_READ);
+  /* The kernel can free the caches of earlier tests meanwhile.  */
+  for (size_t end; at < (end = now.freeram / FREE_BYTES_PER_REGION * PAGE_BYTES); sysinfo (&now))
+    for (; at < end; at += 2 * PAGE_BYTES)
+      mprotect (pages + at, PAGE_BYTES, PROT_READ);
   pid_t child = fork ();
   if (child == 0)
     _exit (0);
