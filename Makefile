@@ -11,6 +11,13 @@ MAKEFLAGS += --no-builtin-rules
 top := $(abspath $(dir $(lastword $(MAKEFILE_LIST))))
 B := build
 CC := gcc
+# Without the second option, an initializer can leave old bytes in a union, and a message shows them.
+STD := -std=gnu23 -fzero-init-padding-bits=all
+# Debian's sources predate C23.  Some also rely on an initializer to clear a whole union.
+OLD_STD := -std=gnu17 -fzero-init-padding-bits=unions
+
+gcc_complaint := $(shell tools/check-gcc 2>&1)
+$(if $(gcc_complaint),$(error $(gcc_complaint)))
 
 # Rules that run tools/mig depend on these: the generator and the kernel's interfaces.
 MIG_READY := tools/mig tools/mig.awk $(B)/deb/.mig-x86-64-gnu $(B)/deb/.gnumach-dev

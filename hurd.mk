@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Builds netmsg, on, libpager and rpctrace on a GNU/Hurd (amd64), with the system's own headers and
-# libraries.
+# libraries.  The compiler must be GCC 16 or later.
 #
 #   apt install gcc make mig libsodium-dev libgcrypt20-dev  (libc's packages bring hurd-dev and gnumach-dev)
 #   make -f hurd.mk                 builds them in build/hurd/bin and build/hurd/lib
@@ -15,6 +15,8 @@ PREFIX ?= /usr/local
 prefix ?= $(PREFIX)
 libdir ?= $(prefix)/lib
 CFLAGS ?= -O2 -g
+# As in Makefile.
+STD := -std=gnu23 -fzero-init-padding-bits=all
 MIG ?= mig
 OBJCOPY ?= objcopy
 comma := ,
@@ -32,7 +34,7 @@ rpctrace_objects := $(rpctrace_sources:%.c=$(B)/%.o) $(B)/trace/builtin.o $(B)/m
 on_sources := cluster/on.c $(wildcard cluster/hurd/*.c core/base/*.c core/wire/*.c) mach/receive.c
 on_objects := $(on_sources:%.c=$(B)/%.o) $(B)/mig/exec_user.o
 
-compile = $(CC) -std=gnu11 $(CFLAGS) $(tuning) -fno-strict-aliasing -D_GNU_SOURCE $(SYSTEM_CPPFLAGS) -I. -I$(B)/mig -Wall
+compile = $(CC) $(STD) $(CFLAGS) $(tuning) -fno-strict-aliasing -D_GNU_SOURCE $(SYSTEM_CPPFLAGS) -I. -I$(B)/mig -Wall
 
 .PHONY: all netmsg on libpager rpctrace install clean
 .DELETE_ON_ERROR:

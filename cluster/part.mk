@@ -6,7 +6,7 @@ cluster_dir := $(B)/node/cluster
 .SECONDEXPANSION:
 $(cluster_dir)/%.o: cluster/%.c $(wildcard cluster/*.h) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -I$(cluster_dir)/server -Inode/posix/include -c -o $@ $<
+	$(NODE_CC) $(STD) -O2 $(WARN) -I. -I$(cluster_dir)/server -Inode/posix/include -c -o $@ $<
 
 cluster_programs := $(addprefix $(B)/node/root/bin/,on killall nodes pidof ps spread)
 $(B)/node/root/bin/on: $(cluster_dir)/remote.o
@@ -51,9 +51,9 @@ $(cluster_dir)/homes.o $(cluster_dir)/killall.o: $(spread_dir)/processes_user.h
 $(spread_objects): $(spread_dir)/%.o: %.c $(spread_stubs:%=%.h) $(wildcard cluster/*.h cluster/server/*.h core/place/*.h core/base/*.h) \
 		$$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -I$(spread_dir) -Inode/posix/include -c -o $@ $<
+	$(NODE_CC) $(STD) -O2 $(WARN) -I. -I$(spread_dir) -Inode/posix/include -c -o $@ $<
 $(spread_stubs:%=%.o) $(spread_dir)/status_user.o: %.o: %.c $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
-	$(NODE_CC) -std=gnu11 -O2 -w -I. -I$(spread_dir) -Inode/posix/include -c -o $@ $<
+	$(NODE_CC) $(STD) -O2 -w -I. -I$(spread_dir) -Inode/posix/include -c -o $@ $<
 $(B)/node/root/hurd/spread: $(spread_objects) $(spread_stubs:%=%.o) $$(NODE_LIBC)
 	@mkdir -p $(@D)
 	$(NODE_CC) -o $@ $(filter %.o,$^)

@@ -2,7 +2,7 @@
 # core/: the engines. Each folder becomes an archive for the host, build/host/core/NAME.a. The node
 # and the programs compile the same sources with other compilers, from the lists CORE_<NAME>_SRC.
 
-CORE_CFLAGS := -std=gnu11 -O2 -g -fno-strict-aliasing -I$(top) $(WARN)
+CORE_CFLAGS := $(STD) -O2 -g -fno-strict-aliasing -I$(top) $(WARN)
 
 CORE_BASE_SRC := $(sort $(wildcard core/base/*.c))
 CORE_WIRE_SRC := $(sort $(wildcard core/wire/*.c))

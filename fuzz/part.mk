@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # fuzz/: libFuzzer targets, each with a corpus in fuzz/corpus/TARGET.
 
-FUZZ_CFLAGS := -std=gnu11 -g -O1 -fno-omit-frame-pointer -I$(top) -fsanitize=fuzzer,address,undefined \
+FUZZ_CFLAGS := -std=gnu23 -g -O1 -fno-omit-frame-pointer -I$(top) -fsanitize=fuzzer,address,undefined \
 	-fno-sanitize-recover=undefined
 FUZZ_CORE := $(sort $(wildcard core/base/*.c core/wire/*.c))
 FUZZ_TARGETS := $(patsubst fuzz/fuzz_%.c,%,$(sort $(wildcard fuzz/fuzz_*.c)))

@@ -6,40 +6,40 @@ NETMSG_CONFIG_HEADERS := $(wildcard netmsg/*.h)
 
 $(B)/host/netmsg: netmsg/main.c $(NETMSG_CONFIG_SOURCES) $(NETMSG_CONFIG_HEADERS) netmsg/part.mk
 	mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -g $(WARN) -I. -DNETMSG_KEYS_ONLY -o $@ $(filter %.c,$^) -lsodium
+	$(CC) $(STD) -O2 -g $(WARN) -I. -DNETMSG_KEYS_ONLY -o $@ $(filter %.c,$^) -lsodium
 
 .PHONY: host-tests
 host-tests: $(patsubst %,$(B)/host/tests/netmsg_%,border config file_cache file_writes timer)
 
 $(B)/host/tests/netmsg_config: tests/netmsg/config.c $(NETMSG_CONFIG_SOURCES) $(NETMSG_CONFIG_HEADERS) netmsg/part.mk
 	mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined $(WARN) -I. -o $@ $(filter %.c,$^) -lcmocka -lsodium
+	$(CC) $(STD) -O1 -g -fsanitize=address,undefined $(WARN) -I. -o $@ $(filter %.c,$^) -lcmocka -lsodium
 
 # The linker drops the functions that would need more of a kernel than the test has.
 $(B)/host/tests/netmsg_file_writes: tests/netmsg/file_writes.c $(patsubst %,netmsg/%.c,file_writes file_answers items) \
 		core/cache/loan.c core/wire/walk.c core/base/status.c $(wildcard core/*/*.h mach/*.h) $(NETMSG_CONFIG_HEADERS) \
 		$(MIG_READY) netmsg/part.mk
 	mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -ffunction-sections -Wl,--gc-sections \
+	$(CC) $(STD) -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -ffunction-sections -Wl,--gc-sections \
 		-o $@ $(filter %.c,$^) -lcmocka
 
 $(B)/host/tests/netmsg_file_cache: tests/netmsg/file_cache.c netmsg/file_cache.c netmsg/file_roots.c \
 		core/cache/answers.c mach/map.c $(wildcard core/base/*.c core/*/*.h mach/*.h) $(NETMSG_CONFIG_HEADERS) $(MIG_READY) netmsg/part.mk
 	mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -ffunction-sections -Wl,--gc-sections \
+	$(CC) $(STD) -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -ffunction-sections -Wl,--gc-sections \
 		-o $@ $(filter-out netmsg/%,$(filter %.c,$^)) -lcmocka -lsodium
 
 # Calls that these two tests never reach stay unresolved.
 $(B)/host/tests/netmsg_border: tests/netmsg/border.c netmsg/border.c netmsg/items.c netmsg/permission.c core/wire/walk.c \
 		$(wildcard core/*/*.h mach/*.h) $(NETMSG_CONFIG_HEADERS) $(MIG_READY) netmsg/part.mk
 	mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -no-pie -Wl,--unresolved-symbols=ignore-all \
+	$(CC) $(STD) -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -no-pie -Wl,--unresolved-symbols=ignore-all \
 		-o $@ $(filter %.c,$^) -lcmocka
 
 $(B)/host/tests/netmsg_timer: tests/netmsg/timer.c netmsg/net.c core/base/status.c $(wildcard core/*/*.h mach/*.h netmsg/*.h) \
 		$(MIG_READY) netmsg/part.mk
 	mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -no-pie -Wl,--unresolved-symbols=ignore-all \
+	$(CC) $(STD) -O1 -g -fsanitize=address,undefined -I. $(fuzz_mach_flags) -no-pie -Wl,--unresolved-symbols=ignore-all \
 		-o $@ $< core/base/status.c -lcmocka -lpthread
 
 # ---- the node's netmsg: the engines, the layer over mach_msg, and the program
@@ -53,7 +53,7 @@ netmsg_generated := $(B)/node/netmsg/mig
 netmsg_stubs := netmsg_user netmsg_server fsys_server
 netmsg_stub_objects := $(netmsg_stubs:%=$(netmsg_generated)/%.o)
 netmsg_headers := $(netmsg_stubs:%=$(netmsg_generated)/%.h)
-netmsg_cflags = -std=gnu11 $(NODE_FEW_CALLS) -g -flto -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -I. -I$(netmsg_generated) \
+netmsg_cflags = $(STD) $(NODE_FEW_CALLS) -g -flto -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -I. -I$(netmsg_generated) \
 	-DALSO_FOR_THE_HURD -I$(B)/node/libsodium/include $(WARN)
 
 $(netmsg_generated)/netmsg_user.c $(netmsg_generated)/netmsg_user.h &: netmsg/netmsg.defs $(MIG_READY)
@@ -110,12 +110,12 @@ rights_tests := $(addprefix $(B)/node/root/tests/cluster/,box rights-test raw-lo
 	precious unread page-lists wanderer litter)
 $(rights_tests): $(wildcard tests/node/rights/*.h) $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. $(WARN) $(link_options) -o $@ $(filter %.c,$^)
+	$(B)/node/cc $(STD) -O2 -g -D_GNU_SOURCE -I. $(WARN) $(link_options) -o $@ $(filter %.c,$^)
 
 cache_tests := $(patsubst tests/node/cache/%.c,$(B)/node/root/tests/cluster/%,$(wildcard tests/node/cache/*.c))
 $(cache_tests): $(B)/node/root/tests/cluster/%: tests/node/cache/%.c $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 -g $(WARN) -o $@ $<
+	$(B)/node/cc $(STD) -O2 -g $(WARN) -o $@ $<
 
 netmsg_part_tests := $(patsubst %,$(B)/node/root/tests/netmsg-%,interrupts sockets circle stand-in discard forwards)
 $(netmsg_part_tests): $(B)/node/root/tests/netmsg-%: tests/node/netmsg/%.c tests/node/posix/check.h \
@@ -138,7 +138,7 @@ liar_sources := tests/node/rights/liar.c tests/node/rights/liar_link.c $(wildcar
 $(B)/node/root/tests/cluster/liar: $(liar_sources) tests/node/rights/liar_link.h $(wildcard core/*/*.h) $(NETMSG_CONFIG_HEADERS) \
 		$(B)/node/libsodium/libsodium.a
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 -g -D_GNU_SOURCE -I. -I$(B)/node/libsodium/include $(WARN) -o $@ $(liar_sources) \
+	$(B)/node/cc $(STD) -O2 -g -D_GNU_SOURCE -I. -I$(B)/node/libsodium/include $(WARN) -o $@ $(liar_sources) \
 		-Wl,--wrap=acks_add,--wrap=link_frame_write $(B)/node/libsodium/libsodium.a
 
 node_root_files += $(rights_tests) $(B)/node/root/tests/cluster/liar $(cache_tests) $(netmsg_part_tests)

@@ -4,7 +4,7 @@
 rpctrace_sources := $(wildcard rpctrace/*.c interpose/*.c core/base/*.c core/wire/*.c core/trace/*.c) mach/map.c mach/receive.c mach/workers.c \
 	$(B)/trace/builtin.c
 rpctrace_objects := $(rpctrace_sources:%.c=$(B)/node/rpctrace/%.o)
-rpctrace_cflags = -std=gnu11 $(NODE_FEW_CALLS) -g -flto -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -DALSO_FOR_THE_HURD -I. $(WARN)
+rpctrace_cflags = $(STD) $(NODE_FEW_CALLS) -g -flto -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -DALSO_FOR_THE_HURD -I. $(WARN)
 
 $(rpctrace_objects): $(B)/node/rpctrace/%.o: %.c rpctrace/part.mk $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
@@ -24,6 +24,6 @@ rpctrace_test_programs := $(patsubst tests/node/rpctrace/%.c,$(B)/node/root/test
 $(rpctrace_test_programs): $(B)/node/root/tests/cluster/rpctrace-%: tests/node/rpctrace/%.c tests/node/rights/message.c \
 		tests/node/rights/message.h tests/node/rights/paged.c tests/node/rights/paged.h $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 -g -mgeneral-regs-only $(WARN) -D_GNU_SOURCE -I. -o $@ $< tests/node/rights/message.c tests/node/rights/paged.c
+	$(B)/node/cc $(STD) -O2 -g -mgeneral-regs-only $(WARN) -D_GNU_SOURCE -I. -o $@ $< tests/node/rights/message.c tests/node/rights/paged.c
 
 node_root_files += $(rpctrace_test_programs)

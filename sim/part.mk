@@ -2,7 +2,7 @@
 # sim/: the model of Mach's ports, and simulated worlds.
 
 SIM_KERNEL_SRC := $(sort $(wildcard sim/kernel/*.c))
-SIM_CFLAGS := -std=gnu11 -O2 -g -I$(top) $(WARN)
+SIM_CFLAGS := $(STD) -O2 -g -I$(top) $(WARN)
 sim_obj = $(patsubst %.c,$(B)/host/%.o,$(1))
 
 $(B)/host/sim/%.o: sim/%.c sim/part.mk Makefile
@@ -42,7 +42,7 @@ $(B)/host/bin/conform: $(CONFORM_SRC) sim/conform/model.c $(SIM_KERNEL_SRC) \
 $(B)/host/conform-lines/conform: $(CONFORM_SRC) sim/conform/model.c $(SIM_KERNEL_SRC) \
 		$(wildcard core/base/*.c) $(wildcard sim/conform/*.h sim/kernel/*.h) sim/part.mk
 	@rm -rf $(@D) && mkdir -p $(@D)
-	$(CC) -std=gnu11 -O0 -I$(top) --coverage -o $@ $(filter %.c,$^)
+	$(CC) $(STD) -O0 -I$(top) --coverage -o $@ $(filter %.c,$^)
 
 $(B)/host/tests/sim-conformance: sim/test-conformance $(B)/host/bin/conform $(B)/host/conform-lines/conform $(SIM_SCENARIOS)
 	@mkdir -p $(@D)
@@ -55,7 +55,7 @@ CONFORM_NODE_SRC := $(CONFORM_SRC) sim/conform/mach.c sim/kernel/results.c
 $(B)/node/root/tests/conformance: $(CONFORM_NODE_SRC) $(wildcard sim/conform/*.h) sim/kernel/kernel.h \
 		$(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 -DCONFORM_MACH -I$(top) $(WARN) -o $@ $(CONFORM_NODE_SRC)
+	$(B)/node/cc $(STD) -O2 -DCONFORM_MACH -I$(top) $(WARN) -o $@ $(CONFORM_NODE_SRC)
 
 $(B)/node/root/tests/scenarios/%.scn: sim/scenarios/%.scn
 	@mkdir -p $(@D)
@@ -92,7 +92,7 @@ CANARY_LIB := $(B)/host/core/link.a $(B)/host/core/base.a
 # one is not caught.
 $(B)/host/canary/rights.o: sim/canary.c $(sort $(wildcard core/rights/*.c)) $(wildcard core/*/*.h) sim/part.mk
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -fno-strict-aliasing -I$(top) -DRIGHTS_CANARIES -r -o $@ $(filter %.c,$^)
+	$(CC) $(STD) -O1 -fno-strict-aliasing -I$(top) -DRIGHTS_CANARIES -r -o $@ $(filter %.c,$^)
 
 CANARY_ENGINE := $(B)/host/canary/rights.o $(B)/host/sim/kernel.a $(B)/host/core/wire.a $(CANARY_LIB)
 
@@ -105,19 +105,19 @@ $(B)/host/canary/explore: $(EXPLORE_OBJ) $(CANARY_ENGINE)
 # An engine whose counters start just before they wrap.
 $(B)/host/canary/sim-late: $(CANARY_SRC) $(SIM_PROGRAM_SRC) $(CANARY_LIB) $(wildcard core/*/*.h sim/*/*.h sim/*.h) sim/part.mk
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -fno-strict-aliasing -I$(top) -DRIGHTS_LATE -o $@ $(SIM_PROGRAM_SRC) $(CANARY_SRC) $(CANARY_LIB) -lsodium
+	$(CC) $(STD) -O1 -fno-strict-aliasing -I$(top) -DRIGHTS_LATE -o $@ $(SIM_PROGRAM_SRC) $(CANARY_SRC) $(CANARY_LIB) -lsodium
 
 # The simulator and the explorer, built with sanitizers.
 SIM_SAN_SRC := $(CANARY_SRC) $(sort $(wildcard core/base/*.c core/link/*.c))
 
 $(B)/host/canary/sim-san: $(SIM_SAN_SRC) $(SIM_PROGRAM_SRC) $(wildcard core/*/*.h sim/*/*.h sim/*.h) sim/part.mk
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined \
+	$(CC) $(STD) -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined \
 		-fno-sanitize-recover=all -I$(top) -o $@ $(SIM_PROGRAM_SRC) $(SIM_SAN_SRC) -lsodium
 
 $(B)/host/canary/explore-san: $(SIM_SAN_SRC) $(wildcard sim/explore/*.c core/*/*.h sim/*/*.h sim/*.h) sim/part.mk
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined \
+	$(CC) $(STD) -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined \
 		-fno-sanitize-recover=all $(SIM_WRAP) -I$(top) -o $@ $(sort $(wildcard sim/explore/*.c)) $(SIM_SAN_SRC) -lsodium
 
 $(B)/host/tests/sim-rights: sim/test-rights $(B)/host/canary/explore-san $(B)/host/canary/sim-late $(B)/host/canary/sim-san \
@@ -130,7 +130,7 @@ slow_host_tests += $(B)/host/tests/sim-rights
 
 # Benchmarks for the host, which print lines for `./drove bench`.
 BENCH_SIM_SRC := $(sort $(wildcard core/base/*.c core/wire/*.c core/rights/*.c core/link/*.c sim/kernel/*.c sim/world/*.c))
-BENCH_CFLAGS := -std=gnu11 -O3 -flto=auto -fno-strict-aliasing -I$(top) $(WARN)
+BENCH_CFLAGS := $(STD) -O3 -flto=auto -fno-strict-aliasing -I$(top) $(WARN)
 bench_headers := $(wildcard core/*/*.h sim/*/*.h sim/*.h)
 
 $(B)/host/bench/sim-steps: $(BENCH_SIM_SRC) $(SIM_PROGRAM_SRC) $(bench_headers) sim/part.mk

@@ -41,6 +41,7 @@ sudo apt-get install --no-install-recommends $missing"
 install_and_build() # build|test|bench GOAL...
 {
 	local goal
+	tools/check-gcc || exit 1
 	install_packages "$1"
 	shift
 	need_folder

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 # The testbed: the switch, guard, console driver and data generator, and their tests.
 
-TESTBED_CFLAGS := -std=gnu11 -O2 -g $(WARN) -I$(top)
+TESTBED_CFLAGS := $(STD) -O2 -g $(WARN) -I$(top)
 
 $(B)/host/testbed/%.o: testbed/%.c testbed/part.mk Makefile
 	@mkdir -p $(@D)
@@ -51,7 +51,7 @@ $(B)/host/conctl: $(patsubst %,$(B)/host/testbed/%.o,conctl kernel_lines marks)
 	$(CC) -o $@ $^
 
 testbed_scripts := $(addprefix $(B)/host/tests/,test-conctl test-switch-program test-counting test-cluster \
-	test-sanitized test-format test-layers test-soak)
+	test-sanitized test-compiler test-format test-layers test-soak)
 testbed_script_bin = $(B)/host
 $(B)/host/tests/test-conctl $(B)/host/tests/test-switch-program: testbed_script_bin = $(B)/host/san
 $(B)/host/tests/test-conctl $(B)/host/tests/test-switch-program: $(testbed_san_programs)
@@ -104,24 +104,24 @@ demo-data: $(B)/demo/sources.tar $(B)/demo/node1.tar $(B)/demo/node2.tar $(B)/de
 
 $(B)/host/bench/pagemap: testbed/bench/pagemap.c $(B)/host/core/pages.a $(B)/host/core/base.a
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -g -I$(top) $(WARN) -o $@ $^
+	$(CC) $(STD) -O2 -g -I$(top) $(WARN) -o $@ $^
 
 # Only this program needs the packages of other transports, so `host-tests` does not build it.
 $(B)/host/bench/transports: $(wildcard testbed/bench/transports/*.[ch]) $(B)/host/core/link.a $(B)/host/core/base.a netmsg/limits.h \
 		netmsg/aes/gcrypt.c $(B)/host/bench/aes_sodium.o
-	$(CC) -std=gnu11 -O2 -g -D_GNU_SOURCE -I$(top) $(WARN) -o $@ $(filter %.c %.o %.a,$^) \
+	$(CC) $(STD) -O2 -g -D_GNU_SOURCE -I$(top) $(WARN) -o $@ $(filter %.c %.o %.a,$^) \
 		-lsodium -lgcrypt -lssl -lcrypto -lngtcp2_crypto_gnutls -lngtcp2 -lgnutls
 
 $(B)/host/bench/aes_sodium.o: netmsg/aes/sodium.c core/link/link.h
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -g -Daes_prepare=aes_prepare_sodium -I$(top) $(WARN) -c -o $@ $<
+	$(CC) $(STD) -O2 -g -Daes_prepare=aes_prepare_sodium -I$(top) $(WARN) -c -o $@ $<
 
 host-bench: $(B)/host/bench/pagemap $(B)/host/bench/transports
 
 # The programs that `drove bench` runs on the nodes, in an archive of their own.
 $(B)/node/bench/netbench: testbed/bench/netbench.c $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 $(WARN) -o $@ $<
+	$(B)/node/cc $(STD) -O2 $(WARN) -o $@ $<
 
 $(B)/demo/bench.tar: $(B)/node/bench/netbench
 	@mkdir -p $(@D)

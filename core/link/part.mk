@@ -14,7 +14,7 @@ $(B)/host/core/link.a: $(patsubst %.c,$(B)/host/%.o,$(CORE_LINK_SRC)) core/link/
 	@bad=$$(nm -u $@.whole | awk '{print $$2}' | grep -vE '$(LINK_ALLOWED)'); rm -f $@.whole; \
 	 if [ -n "$$bad" ]; then echo "core/link is not pure: it calls" $$bad >&2; rm -f $@; exit 1; fi
 
-LINK_TEST_CFLAGS := -std=gnu11 -O2 -g -fno-omit-frame-pointer -fsanitize=address,undefined \
+LINK_TEST_CFLAGS := $(STD) -O2 -g -fno-omit-frame-pointer -fsanitize=address,undefined \
 	-fno-sanitize-recover=all -I$(top) $(WARN)
 
 LINK_TEST_SRC := $(sort $(wildcard tests/core/link/test_*.c))
@@ -50,6 +50,6 @@ $(B)/host/bench/link-plain: $(B)/host/bench/bench.o $(B)/host/bench/no_cipher.o 
 	$(CC) -o $@ $^ -lsodium
 $(B)/host/bench/%.o: tests/core/link/%.c core/link/part.mk $(wildcard core/link/*.h)
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -g -I$(top) $(WARN) -c -o $@ $<
+	$(CC) $(STD) -O2 -g -I$(top) $(WARN) -c -o $@ $<
 
 -include $(wildcard $(B)/host/san/core/*/*.d $(B)/host/san/netmsg/aes/*.d $(B)/host/san/tests/core/link/*.d)

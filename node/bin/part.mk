@@ -2,7 +2,7 @@
 # The node's small commands that use the Hurd's protocols.
 
 bin_dir := $(B)/node/bin
-bin_cflags := -std=gnu11 -O2 $(WARN) -Inode/bin -Inode/posix/include -I$(bin_dir)
+bin_cflags := $(STD) -O2 $(WARN) -Inode/bin -Inode/posix/include -I$(bin_dir)
 # Starts a program as a translator. settrans and some tests link it.
 NODE_START_TRANSLATOR := $(bin_dir)/start_translator.o $(bin_dir)/fsys_S.o
 

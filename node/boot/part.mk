@@ -3,7 +3,7 @@
 
 $(B)/host/elf32: node/boot/elf32.c
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 $(WARN) -o $@ $<
+	$(CC) $(STD) -O2 $(WARN) -o $@ $<
 
 $(B)/node/kernel: $(B)/host/elf32 $(B)/deb/.gnumach-image-1.8-amd64-up
 	@mkdir -p $(@D)

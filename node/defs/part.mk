@@ -27,7 +27,7 @@ $(hurd_plain_headers:node/defs/include/hurd/%=$(hurd_include)/%): $(hurd_include
 .SECONDEXPANSION:
 # NODE_HEADERS (node/musl/part.mk) says that the C library's and Mach's headers are installed.
 $(hurd_stubs)/%.o: $(hurd_stubs)/%.c $(NODE_HURD_HEADERS) $$(NODE_HEADERS)
-	$(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only -w -ffunction-sections -c -o $@ $<
+	$(NODE_CC) $(STD) -O2 -mgeneral-regs-only -w -ffunction-sections -c -o $@ $<
 
 $(NODE_HURD_USER): $(hurd_interfaces:%=$(hurd_stubs)/%.o)
 	@mkdir -p $(@D)

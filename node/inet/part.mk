@@ -8,7 +8,7 @@ inet_lwip_names := core/def core/inet_chksum core/init core/ip core/mem core/mem
 inet_lwip_objects := $(inet_lwip_names:%=$(B)/node/inet/lwip/%.o)
 inet_objects := $(patsubst node/inet/%.c,$(B)/node/inet/%.o,$(wildcard node/inet/*.c node/inet/lwip/*.c))
 inet_headers := $(wildcard node/inet/*.h node/inet/lwip/*.h node/inet/lwip/arch/*.h node/posix/include/hurd_abi.h node/posix/include/edges.h node/heap/heap.h)
-inet_flags = -std=gnu11 $(NODE_FEW_CALLS) -flto -mgeneral-regs-only -fno-strict-aliasing -ffunction-sections -fdata-sections \
+inet_flags = $(STD) $(NODE_FEW_CALLS) -flto -mgeneral-regs-only -fno-strict-aliasing -ffunction-sections -fdata-sections \
 	-iquote . -Inode/inet -Inode/inet/lwip -I$(inet_lwip)/include -Inode/posix/include
 
 # One package holds all of lwIP's sources.
@@ -32,12 +32,12 @@ $(B)/node/root/hurd/inet: $(inet_objects) $(inet_lwip_objects) $$(NODE_HEAP) $(B
 inet_loopback := $(addprefix tests/node/inet/,inet-loopback.c datagrams.c streams.c)
 $(B)/node/root/tests/inet-loopback: $(inet_loopback) tests/node/inet/inet-loopback.h $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 -I. $(WARN) -o $@ $(inet_loopback)
+	$(B)/node/cc $(STD) -O2 -I. $(WARN) -o $@ $(inet_loopback)
 
 node_root_files += $(B)/node/root/hurd/inet $(B)/node/root/tests/inet-loopback
 
 # ---- tests on the host, with the same lwIP, for the parts that need no Mach
-inet_host_flags := -std=gnu11 -O2 $(SAN) -fno-strict-aliasing -iquote . -Inode/inet -Inode/inet/lwip -I$(inet_lwip)/include
+inet_host_flags := $(STD) -O2 $(SAN) -fno-strict-aliasing -iquote . -Inode/inet -Inode/inet/lwip -I$(inet_lwip)/include
 inet_host_lwip := $(inet_lwip_names:%=$(B)/host/inet/lwip/%.o)
 
 $(inet_host_lwip): $(B)/host/inet/lwip/%.o: $(B)/src/.lwip $(inet_headers) node/inet/part.mk
@@ -69,7 +69,7 @@ $(B)/host/tests/test-inet-hostile: $(inet_hostile_sources) $(inet_host_lwip) $(i
 # The same tests with the host's own sockets, to check the expectations themselves.
 $(B)/host/tests/inet-loopback: $(inet_loopback) tests/node/inet/inet-loopback.h node/inet/part.mk
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -I. $(TSAN) $(WARN) -o $@ $(inet_loopback) -lpthread
+	$(CC) $(STD) -O2 -I. $(TSAN) $(WARN) -o $@ $(inet_loopback) -lpthread
 
 host-tests: $(B)/host/tests/test-inet $(inet_socket_tests) $(B)/host/tests/test-inet-hostile \
 	$(B)/host/tests/inet-loopback

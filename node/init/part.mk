@@ -5,7 +5,7 @@
 init_build := $(B)/node/init
 init_objects := $(patsubst node/init/%.c,$(init_build)/%.o,$(wildcard node/init/*.c))
 init_stubs := boot log startup control forward disk date
-init_flags := -std=gnu11 -O2 -mgeneral-regs-only -I. -Inode/init -Inode/posix -Inode/posix/include -Inode/proc -I$(init_build)
+init_flags := $(STD) -O2 -mgeneral-regs-only -I. -Inode/init -Inode/posix -Inode/posix/include -Inode/proc -I$(init_build)
 init_defs_startup := node/defs/hurd/startup.defs
 init_defs_control := node/proc/control.defs
 
@@ -34,5 +34,5 @@ node: $(B)/node/init.elf
 init_enders := $(B)/node/root/sbin/halt $(B)/node/root/sbin/reboot $(B)/node/root/sbin/poweroff
 $(init_enders): node/init/tools/halt.c $$(NODE_LIBC) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -Inode/posix/include -o $@ $<
+	$(NODE_CC) $(STD) -O2 $(WARN) -Inode/posix/include -o $@ $<
 node_root_files += $(init_enders)

@@ -12,7 +12,7 @@ $(NODE_PORTS_HEADER): node/libports/ports.h
 
 $(B)/node/libports/%.o: node/libports/%.c node/libports/internal.h $(NODE_PORTS_HEADER) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only $(WARN) -c -o $@ $<
+	$(NODE_CC) $(STD) -O2 -mgeneral-regs-only $(WARN) -c -o $@ $<
 
 $(NODE_PORTS): $(ports_objects)
 	@mkdir -p $(@D)

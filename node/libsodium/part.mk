@@ -30,7 +30,7 @@ SODIUM_FILES := \
 SODIUM_OBJECTS := $(addprefix $(SODIUM)/,$(addsuffix .o,$(SODIUM_FILES)))
 
 # The SSE variants are left out: under emulation they take twice as long for a datagram.
-SODIUM_FLAGS := -std=gnu11 -O2 -w -mgeneral-regs-only -fno-strict-aliasing -DCONFIGURED=1 -DNATIVE_LITTLE_ENDIAN=1 -DHAVE_TI_MODE=1 \
+SODIUM_FLAGS := $(OLD_STD) -O2 -w -mgeneral-regs-only -fno-strict-aliasing -DCONFIGURED=1 -DNATIVE_LITTLE_ENDIAN=1 -DHAVE_TI_MODE=1 \
 	-DHAVE_WEAK_SYMBOLS=1 -DHAVE_ATOMIC_OPS=1 -DHAVE_INLINE_ASM=1 -DHAVE_EXPLICIT_BZERO=1 \
 	-D_GNU_SOURCE \
 	-I$(SODIUM_SOURCE)/include/sodium -I$(SODIUM_INCLUDE_GENERATED)

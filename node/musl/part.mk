@@ -53,16 +53,16 @@ $(NODE_HEADERS): $(node_musl)/lib/libc.a $(mach_stubs)/.made $(mach_plain_header
 mach_runtime := $(patsubst node/musl/mach/%,$(B)/node/mach/%.o,$(wildcard node/musl/mach/*.[cS]))
 
 $(B)/node/mach/%.o: node/musl/mach/% $(NODE_HEADERS) node/posix/posix_thread.h mach/kernel_object.h mach/unsent.h \
-		mach/drop_port.h mach/whole.h $(wildcard node/musl/mach/*.h)
+		mach/drop_port.h mach/machine_bytes.h mach/whole.h $(wildcard node/musl/mach/*.h)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only $(WARN) -ffunction-sections -Inode/posix -iquote . -c -o $@ $<
+	$(NODE_CC) $(STD) -O2 -mgeneral-regs-only $(WARN) -ffunction-sections -Inode/posix -iquote . -c -o $@ $<
 
 # port_traps.c defines these calls, and uses MIG's stubs under other names.
 mach_renamed := $(foreach call,allocate deallocate insert_right mod_refs,-Dmach_port_$(call)=message_mach_port_$(call))
 
 $(mach_stubs)/libmach.a: $(mach_stubs)/.made $(NODE_HEADERS) node/musl/part.mk
 	for source in $(mach_stubs)/*.c; do \
-		$(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only -w -ffunction-sections $(mach_renamed) -c -o $${source%.c}.o $$source || exit 1; done
+		$(NODE_CC) $(STD) -O2 -mgeneral-regs-only -w -ffunction-sections $(mach_renamed) -c -o $${source%.c}.o $$source || exit 1; done
 	rm -f $@
 	ar rcs $@ $(mach_stubs)/*.o
 

@@ -5,7 +5,7 @@ pflocal_dir := $(B)/node/pflocal
 pflocal_sources := $(wildcard node/pflocal/*.c)
 pflocal_stubs := fs_S io_S socket_S interrupt_S fsys_S fs_reply io_reply socket_reply
 pflocal_objects := $(pflocal_sources:node/pflocal/%.c=$(pflocal_dir)/%.o) $(pflocal_stubs:%=$(pflocal_dir)/%.o)
-pflocal_cflags := -std=gnu11 -O2 -mgeneral-regs-only $(WARN) -I. -Inode/pflocal -Inode/posix/include -I$(pflocal_dir)
+pflocal_cflags := $(STD) -O2 -mgeneral-regs-only $(WARN) -I. -Inode/pflocal -Inode/posix/include -I$(pflocal_dir)
 
 $(pflocal_dir)/%_S.c $(pflocal_dir)/%_S.h &: node/defs/hurd/%.defs node/defs/hurd/hurd_types.defs node/pflocal/translation.h $(MIG_READY)
 	@mkdir -p $(@D)
@@ -32,17 +32,17 @@ node_root_files += $(B)/node/root/hurd/pflocal
 
 $(B)/node/root/tests/pflocal-test: tests/node/pflocal/pflocal.c tests/node/clock.h $$(NODE_LIBC) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -Inode/posix/include -o $@ $<
+	$(NODE_CC) $(STD) -O2 $(WARN) -I. -Inode/posix/include -o $@ $<
 
 $(B)/node/root/tests/cluster/exchange: tests/node/pflocal/exchange.c $$(NODE_LIBC)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -o $@ $<
+	$(NODE_CC) $(STD) -O2 $(WARN) -o $@ $<
 
 node_root_files += $(B)/node/root/tests/pflocal-test $(B)/node/root/tests/cluster/exchange
 
 # Tests on the host, of the files that call nothing of Mach's.
 $(B)/host/tests/pflocal-channel: tests/node/pflocal/test_channel.c node/pflocal/channel.c node/pflocal/channel.h node/pflocal/attributes.h node/pflocal/limits.h
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -g -fsanitize=address,undefined $(WARN) -Inode/pflocal -Wl,--wrap=malloc -o $@ $(filter %.c,$^) -lcmocka
+	$(CC) $(STD) -O2 -g -fsanitize=address,undefined $(WARN) -Inode/pflocal -Wl,--wrap=malloc -o $@ $(filter %.c,$^) -lcmocka
 
 host-tests: $(B)/host/tests/pflocal-channel

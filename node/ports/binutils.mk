@@ -13,7 +13,7 @@ $(binutils_tree)/.compiled: $(B)/src/.binutils node/ports/binutils.mk $(NODE_HEA
 	rm -rf $(binutils_tree)
 	mkdir -p $(binutils_tree)
 	cd $(binutils_tree) && $(binutils_source)/configure --build=x86_64-linux-gnu --host=x86_64-linux-musl \
-		CC=$(abspath $(NODE_CC)) CFLAGS='-O1 -w' AR=ar RANLIB=ranlib --enable-deterministic-archives \
+		CC=$(abspath $(NODE_CC)) CFLAGS='$(OLD_STD) -O1 -w' AR=ar RANLIB=ranlib --enable-deterministic-archives \
 		--disable-{dependency-tracking,gas,gold,gprof,gprofng,ld,libctf,nls,plugins,shared,werror} \
 		--without-{debuginfod,msgpack,zstd} $(binutils_log)
 	$(MAKE) -C $(binutils_tree) $(binutils_make_options) all-bfd all-libiberty configure-binutils $(binutils_log)
@@ -24,7 +24,7 @@ $(binutils_tree)/.compiled: $(B)/src/.binutils node/ports/binutils.mk $(NODE_HEA
 $(B)/node/root/bin/ar: $(binutils_tree)/.compiled node/ports/binutils-close.c $(NODE_LIBC)
 	@mkdir -p $(@D)
 	cp $(binutils_tree)/binutils/maybe-ranlib.o $(binutils_tree)/binutils/not-ranlib.o
-	$(NODE_CC) -O2 $(WARN) -c -o $(binutils_tree)/binutils/close.o $(filter %.c,$^)
+	$(NODE_CC) $(STD) -O2 $(WARN) -c -o $(binutils_tree)/binutils/close.o $(filter %.c,$^)
 	$(MAKE) -C $(binutils_tree)/binutils $(binutils_make_options) ar \
 		LIBS='close.o -Wl,--wrap=close,--wrap=fclose' $(binutils_log)
 	cp $(binutils_tree)/binutils/ar $@

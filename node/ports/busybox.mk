@@ -10,7 +10,7 @@ busybox_tree := $(B)/node/busybox
 # copies byte by byte, which is slow under emulation.
 $(busybox_tree)/.compiled: $(B)/src/.busybox node/ports/busybox.config node/ports/busybox-configure node/ports/busybox.mk $(NODE_HEADERS)
 	node/ports/busybox-configure $(B)/src/busybox $(busybox_tree) node/ports/busybox.config
-	$(MAKE) -s -C $(busybox_tree) CC=$(abspath $(NODE_CC)) HOSTCC=gcc SKIP_STRIP=y EXTRA_CFLAGS='-w -O2 -fno-tree-vectorize' \
+	$(MAKE) -s -C $(busybox_tree) CC=$(abspath $(NODE_CC)) HOSTCC=gcc SKIP_STRIP=y EXTRA_CFLAGS='$(OLD_STD) -w -O2 -fno-tree-vectorize' \
 		applets/built-in.o >$(busybox_tree)/build.log 2>&1 || { tail -20 $(busybox_tree)/build.log >&2; exit 1; }
 	touch $@
 
@@ -18,7 +18,7 @@ $(B)/node/root/bin/busybox: $(busybox_tree)/.compiled node/ports/busybox-df.c no
 		node/ports/busybox-input.c node/ports/busybox-mv.c node/ports/busybox-vi.c \
 		node/ports/busybox-wrap.h node/ports/lost-input.h $(NODE_LIBC)
 	@mkdir -p $(@D)
-	$(NODE_CC) -O2 $(WARN) -o $@ $(filter %.c,$^) -Wl,--wrap=exit,--wrap=__stdio_write \
+	$(NODE_CC) $(STD) -O2 $(WARN) -o $@ $(filter %.c,$^) -Wl,--wrap=exit,--wrap=__stdio_write \
 		-Wl,--wrap=write,--wrap=close,--wrap=fclose,--wrap=xmove_fd,--wrap=unlink \
 		-Wl,--wrap=fopen_or_warn,--wrap=xmalloc_readlink_or_warn \
 		-Wl,--wrap=read,--wrap=readdir,--wrap=__stdio_read \

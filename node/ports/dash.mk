@@ -18,12 +18,12 @@ $(dash_tree)/.compiled: $(B)/src/.dash $(B)/src/.musl node/ports/dash-config.h n
 	./mkinit $$(echo "$$sources" | grep -v 'init.c\|nodes.c\|syntax.c\|signames.c') && \
 	./mknodes nodetypes nodes.c.pat && ./mksyntax && ./mksignames && \
 	for source in $$sources init.c nodes.c syntax.c signames.c builtins.c; do \
-		$(abspath $(NODE_CC)) -O2 -w -include config.h -DBSD=1 -DSHELL -I. -c -o $$(basename $$source .c).$$(echo $$source | tr -dc /bl | cut -c1).o $$source || exit 1; done; }
+		$(abspath $(NODE_CC)) $(OLD_STD) -O2 -w -include config.h -DBSD=1 -DSHELL -I. -c -o $$(basename $$source .c).$$(echo $$source | tr -dc /bl | cut -c1).o $$source || exit 1; done; }
 	touch $@
 
 $(B)/node/root/bin/sh: $(dash_tree)/.compiled node/ports/dash-input.c node/ports/lost-input.h $(NODE_LIBC)
 	@mkdir -p $(@D)
-	$(NODE_CC) -O2 $(WARN) -iquote $(dash_tree) -o $@ $(filter %.c,$^) \
+	$(NODE_CC) $(STD) -O2 $(WARN) -iquote $(dash_tree) -o $@ $(filter %.c,$^) \
 		-Wl,--wrap=read,--wrap=readdir $(dash_tree)/*.o
 
 node_root_files += $(B)/node/root/bin/sh

@@ -6,7 +6,7 @@ $(B)/node/lua/lua.o: $(B)/src/.lua5.4 node/ports/lua.mk $(NODE_HEADERS)
 	echo '#define DEB_HOST_MULTIARCH "lib"' >$(@D)/lua5.4-deb-multiarch.h
 	for source in $(B)/src/lua5.4/src/*.c; do \
 		case $$source in */luac.c) continue;; esac; \
-		$(NODE_CC) -O2 -w -I$(@D) -DLUA_USE_POSIX -ffunction-sections -c -o $(@D)/$$(basename $$source .c).part.o $$source || exit 1; \
+		$(NODE_CC) $(OLD_STD) -O2 -w -I$(@D) -DLUA_USE_POSIX -ffunction-sections -c -o $(@D)/$$(basename $$source .c).part.o $$source || exit 1; \
 	done
 	ld -r -o $@ $(@D)/*.part.o
 	rm -f $(@D)/*.part.o

@@ -14,7 +14,7 @@ $(make_tree)/make.o: $(B)/src/.make node/ports/make-config.h node/ports/make.mk 
 	cp $(B)/src/make/lib/glob.in.h $(make_tree)/glob.h
 	for source in $(B)/src/make/lib/{fnmatch,glob}.c $(B)/src/make/src/*.c $(filter %.c,$^); do \
 		case $$source in */amiga.c|*/vms*|*/remote-cstms.c) continue;; esac; \
-		$(NODE_CC) -O1 -w -DHAVE_CONFIG_H -DLIBDIR='"/usr/lib"' -DINCLUDEDIR='"/usr/include"' -DLOCALEDIR='""' \
+		$(NODE_CC) $(OLD_STD) -O1 -w -DHAVE_CONFIG_H -DLIBDIR='"/usr/lib"' -DINCLUDEDIR='"/usr/include"' -DLOCALEDIR='""' \
 			-I$(make_tree) -I$(B)/src/make/src -I$(B)/src/make/lib -ffunction-sections \
 			-c -o $(make_tree)/$$(basename $$source .c).part.o $$source || exit 1; \
 	done

@@ -15,7 +15,7 @@ $(sqlite3_tree)/.generated: $(B)/src/.sqlite3 node/ports/sqlite3.mk
 $(B)/node/root/bin/sqlite3: $(sqlite3_tree)/.generated $(NODE_LIBC)
 	@mkdir -p $(@D)
 	for source in sqlite3 shell; do \
-		$(NODE_CC) -O1 -w $(sqlite3_options) -ffunction-sections -I$(sqlite3_tree) \
+		$(NODE_CC) $(OLD_STD) -O1 -w $(sqlite3_options) -ffunction-sections -I$(sqlite3_tree) \
 			-c -o $(sqlite3_tree)/$$source.o $(sqlite3_tree)/$$source.c || exit 1; \
 	done
 	$(NODE_CC) -o $@ $(sqlite3_tree)/sqlite3.o $(sqlite3_tree)/shell.o -lm

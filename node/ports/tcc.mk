@@ -2,7 +2,7 @@
 # /bin/tcc: Debian's tcc, unmodified. tcc-config.h replaces its configure script.
 
 tcc_tree := $(B)/node/tcc
-tcc_cc = $(NODE_CC) -w -I$(tcc_tree) -I$(B)/src/tcc
+tcc_cc = $(NODE_CC) $(OLD_STD) -w -I$(tcc_tree) -I$(B)/src/tcc
 
 $(tcc_tree)/tcc.o: $(B)/src/.tcc node/ports/tcc-config.h node/ports/tcc-main.c node/ports/tcc.mk \
 		node/ports/lost-input.h $(NODE_HEADERS)

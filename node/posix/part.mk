@@ -4,7 +4,7 @@
 .SECONDEXPANSION:
 posix_sources := $(wildcard node/posix/*.c)
 posix_objects := $(posix_sources:node/posix/%.c=$(B)/node/posix/%.o)
-posix_mach_headers := $(patsubst %,mach/%.h,anonymous dead_port drop_port limits refer_port mapping name_port priority unsent whole)
+posix_mach_headers := $(patsubst %,mach/%.h,anonymous dead_port drop_port limits machine_bytes refer_port mapping name_port priority unsent whole)
 
 # These files need musl's internal headers (struct pthread).
 posix_musl := $(B)/node/musl
@@ -18,12 +18,12 @@ posix_with_assembly := guard interrupt signal_async signal_stack start vfork
 
 $(B)/node/posix/%.o: node/posix/%.c $(wildcard node/posix/*.h node/posix/include/*.h) $(posix_mach_headers) $(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections -fdata-sections $(if $(filter $*,$(posix_with_assembly)),,-flto) \
+	$(B)/node/cc $(STD) -O2 -mgeneral-regs-only -ffunction-sections -fdata-sections $(if $(filter $*,$(posix_with_assembly)),,-flto) \
 		$(WARN) $(posix_extra) -Inode/posix -Inode/posix/include -iquote . -c -o $@ $<
 
 $(B)/node/posix/name_port.o: mach/name_port.c $(patsubst %,mach/%.h,drop_port kernel_object memory_ids name_port unsent whole) $(NODE_HEADERS)
 	@mkdir -p $(@D)
-	$(B)/node/cc -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections $(WARN) -iquote . -c -o $@ $<
+	$(B)/node/cc $(STD) -O2 -mgeneral-regs-only -ffunction-sections $(WARN) -iquote . -c -o $@ $<
 posix_objects += $(B)/node/posix/name_port.o
 
 # The stubs of the requests that the signal thread serves.  Their names begin with posix_, because a
@@ -41,10 +41,10 @@ $(posix_stubs:%=$(B)/node/posix/%_server.h): $(B)/node/posix/%.h: $(B)/node/posi
 $(B)/node/posix/signal_thread.o: $(posix_stubs:%=$(B)/node/posix/%_server.h)
 $(B)/node/posix/signal_thread.o: posix_extra = $(posix_stub_flags)
 $(posix_stubs:%=$(B)/node/posix/%_server.o): $(B)/node/posix/%_server.o: $(B)/node/posix/%_server.c node/posix/part.mk $(NODE_HEADERS) $$(NODE_HURD_HEADERS)
-	$(B)/node/cc -std=gnu11 -O2 -w $(posix_stub_flags) -c -o $@ $<
+	$(B)/node/cc $(STD) -O2 -w $(posix_stub_flags) -c -o $@ $<
 posix_objects += $(posix_stubs:%=$(B)/node/posix/%_server.o)
 
 $(B)/host/tests/node-chacha: tests/node/posix/test_chacha.c node/posix/chacha.h node/posix/part.mk
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 $(SAN) $(WARN) -Inode/posix -o $@ $< -lcmocka
+	$(CC) $(STD) -O1 $(SAN) $(WARN) -Inode/posix -o $@ $< -lcmocka
 host-tests: $(B)/host/tests/node-chacha

@@ -193,11 +193,15 @@ register_slot (mach_port_t task, const struct startup *startup, mach_port_t *mar
 static void
 leave_mark (mach_port_t mark)
 {
-  mach_msg_header_t message = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND, 0),
-                                .msgh_size = sizeof message,
-                                .msgh_remote_port = mark };
+  struct
+  {
+    mach_msg_header_t head;
+    mach_msg_type_t unsent; /* GCC cannot see that send_or_destroy reads no item */
+  } message = { .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND, 0),
+                          .msgh_size = sizeof message.head,
+                          .msgh_remote_port = mark } };
 
-  send_or_destroy (&message, 0);
+  send_or_destroy (&message.head, 0);
 }
 
 /* Receives from a new task's PORT from now on. If the task has been killed, the notification of its

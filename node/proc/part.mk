@@ -31,7 +31,7 @@ $(proc_build)/process_reply_user.h: $(proc_build)/process_reply_user.c
 
 $(proc_build)/image_cache.o: node/tmpfs/limits.h
 
-proc_cc = $(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only -ffunction-sections -I. -Inode/proc -Inode/posix/include -I$(proc_build)
+proc_cc = $(NODE_CC) $(STD) -O2 -mgeneral-regs-only -ffunction-sections -I. -Inode/proc -Inode/posix/include -I$(proc_build)
 
 $(proc_build)/%.o: node/proc/%.c $(wildcard node/proc/*.h node/posix/include/*.h mach/*.h) $(proc_stub_headers) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	$(proc_cc) $(WARN) -c -o $@ $<

@@ -5,7 +5,7 @@
 terminal_build := $(B)/node/terminal
 terminal_objects := $(patsubst node/terminal/%.c,$(terminal_build)/%.o,$(wildcard node/terminal/*.c))
 terminal_stubs := io select tioctl tioctl_high term terminal fs control interrupt
-terminal_flags := -std=gnu11 -O2 -mgeneral-regs-only -I. -iquote node/terminal -Inode/posix -Inode/posix/include -I$(terminal_build)
+terminal_flags := $(STD) -O2 -mgeneral-regs-only -I. -iquote node/terminal -Inode/posix -Inode/posix/include -I$(terminal_build)
 terminal_defs_control := node/proc/control.defs
 terminal_defs_interrupt := node/defs/hurd/interrupt.defs
 terminal_defs_terminal := node/defs/hurd/terminal.defs

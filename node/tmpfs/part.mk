@@ -8,7 +8,7 @@ tmpfs_engine := core/cache/promises core/cache/promise_table core/wire/walk core
 tmpfs_stubs := fs_S io_S fsys_S ifsock_S interrupt_S promise_S identity_S
 tmpfs_objects := $(tmpfs_sources:node/tmpfs/%.c=$(tmpfs_dir)/%.o) $(tmpfs_stubs:%=$(tmpfs_dir)/%.o) \
 	$(tmpfs_engine:%=$(tmpfs_dir)/%.o) $(tmpfs_dir)/promise_notify.o $(tmpfs_dir)/disk.o
-tmpfs_cflags := -std=gnu11 -O2 -mgeneral-regs-only $(WARN) $(NODE_HEAP_COUNTED) -I. -Inode/tmpfs -Inode/posix/include -I$(tmpfs_dir)
+tmpfs_cflags := $(STD) -O2 -mgeneral-regs-only $(WARN) $(NODE_HEAP_COUNTED) -I. -Inode/tmpfs -Inode/posix/include -I$(tmpfs_dir)
 
 $(tmpfs_dir)/%_S.c $(tmpfs_dir)/%_S.h &: node/defs/hurd/%.defs node/defs/hurd/hurd_types.defs node/tmpfs/translation.h $(MIG_READY)
 	@mkdir -p $(@D)
@@ -34,7 +34,7 @@ $(tmpfs_dir)/promise_notify.o $(tmpfs_dir)/disk.o: %.o: %.c $$(NODE_HEADERS)
 
 $(tmpfs_engine:%=$(tmpfs_dir)/%.o): $(tmpfs_dir)/%.o: %.c $(wildcard core/cache/*.h core/wire/*.h core/base/*.h) $$(NODE_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 -mgeneral-regs-only $(WARN) -I. -c -o $@ $<
+	$(NODE_CC) $(STD) -O2 -mgeneral-regs-only $(WARN) -I. -c -o $@ $<
 
 # Requests that are not implemented return EOPNOTSUPP; this is the Hurd's number.
 $(tmpfs_dir)/%_S.o: $(tmpfs_dir)/%_S.c $(wildcard node/tmpfs/*.h) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
@@ -57,7 +57,7 @@ tmpfs_test_sources := $(filter-out tests/node/tmpfs/test_%,$(wildcard tests/node
 .SECONDEXPANSION:
 $(tmpfs_test_dir)/%.o: tests/node/tmpfs/%.c tests/node/clock.h tests/node/tmpfs/check.h tests/node/posix/silent.h node/bin/start_translator.h node/posix/include/hurd_abi.h $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -Itests/node/tmpfs -Inode/bin -Inode/posix/include -c -o $@ $<
+	$(NODE_CC) $(STD) -O2 $(WARN) -I. -Itests/node/tmpfs -Inode/bin -Inode/posix/include -c -o $@ $<
 
 $(B)/node/root/tests/tmpfs-conformance: $(tmpfs_test_sources:tests/node/tmpfs/%.c=$(tmpfs_test_dir)/%.o) $$(NODE_START_TRANSLATOR) $$(NODE_LIBC)
 	@mkdir -p $(@D)
@@ -71,14 +71,14 @@ tmpfs_host_tests := $(patsubst tests/node/tmpfs/test_%.c,$(B)/host/tests/tmpfs-%
 
 $(B)/host/tmpfs/%.o: node/tmpfs/%.c $(wildcard node/tmpfs/*.h)
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -g -fsanitize=address,undefined $(WARN) $(NODE_HEAP_COUNTED) -c -o $@ $<
+	$(CC) $(STD) -O2 -g -fsanitize=address,undefined $(WARN) $(NODE_HEAP_COUNTED) -c -o $@ $<
 
 $(B)/host/tmpfs/heap.o: node/heap/heap.c node/heap/heap.h
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -g -fsanitize=address,undefined $(WARN) -c -o $@ $<
+	$(CC) $(STD) -O2 -g -fsanitize=address,undefined $(WARN) -c -o $@ $<
 
 $(tmpfs_host_tests): $(B)/host/tests/tmpfs-%: tests/node/tmpfs/test_%.c tests/node/tmpfs/memory.h $(wildcard node/tmpfs/*.h) $(tmpfs_host_objects)
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -g -fsanitize=address,undefined $(WARN) -Wno-unused-function -Inode/tmpfs -o $@ $< $(tmpfs_host_objects) -lcmocka
+	$(CC) $(STD) -O2 -g -fsanitize=address,undefined $(WARN) -Wno-unused-function -Inode/tmpfs -o $@ $< $(tmpfs_host_objects) -lcmocka
 
 host-tests: $(tmpfs_host_tests)

@@ -5,7 +5,7 @@
 SIM_INTERPOSE_REAL := $(sort $(wildcard interpose/*.c)) $(patsubst %,mach/%.c,map receive workers) \
 	node/musl/mach/msg_destroy.c
 SIM_INTERPOSE_SRC := $(sort $(wildcard sim/interpose/*.c sim/kernel/*.c core/wire/*.c core/base/*.c))
-SIM_INTERPOSE_CFLAGS := -std=gnu11 -g -fno-strict-aliasing -D_GNU_SOURCE -I$(top) -Isim/interpose/include -Ifuzz/include \
+SIM_INTERPOSE_CFLAGS := $(STD) -g -fno-strict-aliasing -D_GNU_SOURCE -I$(top) -Isim/interpose/include -Ifuzz/include \
 	-Itests/core/trace/include -isystem $(B)/deb/usr/include/x86_64-linux-gnu $(WARN)
 sim_interpose_simulated = $(if $(filter $(SIM_INTERPOSE_REAL),$(1)),-include sim/interpose/posix_threads.h)
 sim_interpose_obj = $(patsubst %.c,$(B)/host/$(1)/%.o,$(2))

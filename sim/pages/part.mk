@@ -7,7 +7,7 @@ sim_pages_obj = $(patsubst %.c,$(B)/host/%.o,$(1))
 
 $(B)/host/sim/pages/%.o: sim/pages/%.c sim/pages/part.mk Makefile
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O2 -g -I$(top) $(WARN) -MMD -MP -c -o $@ $<
+	$(CC) $(STD) -O2 -g -I$(top) $(WARN) -MMD -MP -c -o $@ $<
 
 $(B)/host/bin/sim-pages: $(call sim_pages_obj,$(SIM_PAGES_SRC) sim/pages/main.c) \
 		$(B)/host/core/pages.a $(B)/host/core/base.a

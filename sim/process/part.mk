@@ -5,7 +5,7 @@
 SIM_PROCESS_REAL := $(patsubst %,node/proc/%.c,process machine spare post identity life orphans) node/posix/abi_files.c
 SIM_PROCESS_SRC := $(sort $(wildcard sim/process/*.c sim/kernel/*.c)) sim/explore/arena.c sim/explore/states.c \
 	fuzz/machine/ports.c fuzz/machine/clock.c core/base/status.c
-SIM_PROCESS_CFLAGS = $(filter-out -w -D_GNU_SOURCE,$(fuzz_flags_proc)) -D_GNU_SOURCE= -std=gnu11 -g -I$(top) $(WARN) \
+SIM_PROCESS_CFLAGS = $(filter-out -w -D_GNU_SOURCE,$(fuzz_flags_proc)) -D_GNU_SOURCE= $(STD) -g -I$(top) $(WARN) \
 	-Wno-unused-function
 SIM_PROCESS_STUBS = $(patsubst %,$(fuzz_mig)/proc/%.c,process_server process_identity_server interrupt_server process_reply_user)
 sim_process_obj = $(patsubst %.c,$(B)/host/$(1)/%.o,$(SIM_PROCESS_REAL) $(SIM_PROCESS_SRC))

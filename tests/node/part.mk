@@ -6,7 +6,7 @@ node_tests := $(patsubst tests/node/posix/%.c,$(B)/node/root/tests/%,$(wildcard 
 
 $(node_tests): $(B)/node/root/tests/%: tests/node/posix/%.c $(wildcard tests/node/*.h tests/node/posix/*.h) $$(NODE_LIBC) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -Itests/node/posix -Inode/posix/include $(node_test_flags) -o $@ $<
+	$(NODE_CC) $(STD) -O2 $(WARN) -I. -Itests/node/posix -Inode/posix/include $(node_test_flags) -o $@ $<
 $(B)/node/root/tests/posix-clocks: private node_test_flags := -Wl,--wrap=host_get_uptime64
 $(B)/node/root/tests/posix-cold-pages: private node_test_flags := -Wl,--wrap=thread_get_state
 $(B)/node/root/tests/posix-events: private node_test_flags := -Wl,--wrap=mach_port_allocate
@@ -31,19 +31,19 @@ node_mmap_programs := $(patsubst tests/node/mmap/%.c,$(B)/node/root/tests/cluste
 
 $(node_mmap_programs): $(B)/node/root/tests/cluster/%: tests/node/mmap/%.c tests/node/mmap/map.h $$(NODE_LIBC)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -o $@ $<
+	$(NODE_CC) $(STD) -O2 $(WARN) -o $@ $<
 
 node_root_files += $(node_mmap_programs)
 
 $(B)/node/root/tests/cluster/ask-startup: tests/node/init/ask-startup.c $$(NODE_LIBC) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -o $@ $<
+	$(NODE_CC) $(STD) -O2 $(WARN) -o $@ $<
 
 node_cluster_programs := $(patsubst tests/node/cluster/%.c,$(B)/node/root/tests/cluster/%,$(wildcard tests/node/cluster/*.c))
 
 $(node_cluster_programs): $(B)/node/root/tests/cluster/%: tests/node/cluster/%.c $$(NODE_LIBC) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 $(WARN) -I. -I$(B)/node/cluster/server $(node_test_flags) -o $@ $< $(filter %.o,$^)
+	$(NODE_CC) $(STD) -O2 $(WARN) -I. -I$(B)/node/cluster/server $(node_test_flags) -o $@ $< $(filter %.o,$^)
 $(B)/node/root/tests/cluster/storm: private node_test_flags := -Inode/posix/include -Wl,--wrap=mach_msg
 $(addprefix $(B)/node/root/tests/cluster/,lost-node stale-slot): $(B)/node/cluster/server/spread_reply_user.o
 

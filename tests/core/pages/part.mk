@@ -2,7 +2,7 @@
 # Tests of core/pages. Each test_NAME.c becomes build/host/tests/pages_NAME. They link only core,
 # and run under the sanitizers.
 
-PAGES_TEST_CFLAGS := -std=gnu11 -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined \
+PAGES_TEST_CFLAGS := $(STD) -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined \
 	-fno-sanitize-recover=all -I$(top) $(WARN)
 
 PAGES_TEST_SRC := $(sort $(wildcard tests/core/pages/test_*.c))
@@ -38,7 +38,7 @@ $(PAGES_CANARIES): $(B)/host/pages-canary/%: $(PAGES_CANARY_SRC) $(wildcard core
 		$(patsubst %.c,$(B)/host/%.o,$(sort $(wildcard sim/pages/*.c))) $(B)/host/core/base.a \
 		tests/core/pages/part.mk
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -I$(top) $(if $(filter late,$*),-DPAGES_LATE,-DPAGES_CANARY=$*) -o $@ $(filter %.c %.o %.a,$^)
+	$(CC) $(STD) -O1 -I$(top) $(if $(filter late,$*),-DPAGES_LATE,-DPAGES_CANARY=$*) -o $@ $(filter %.c %.o %.a,$^)
 
 # An engine with two places for up to four kernels, which have to take turns. Its store has
 # room for two pages, and it soon forgets refusals. The same engine is also built as canary 11.
@@ -46,7 +46,7 @@ PAGES_TURNS := $(B)/host/pages-canary/turns $(B)/host/pages-canary/11
 $(PAGES_TURNS): $(PAGES_CANARY_SRC) $(sort $(wildcard sim/pages/*.c)) $(wildcard core/pages/*.h sim/pages/*.h) \
 		$(B)/host/core/base.a tests/core/pages/part.mk
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 -O1 -I$(top) -DPAGES_PLACES=2u -DPAGES_AT_STORE_MAX=2u -DPAGES_EXACT_STATES_MAX=1u \
+	$(CC) $(STD) -O1 -I$(top) -DPAGES_PLACES=2u -DPAGES_AT_STORE_MAX=2u -DPAGES_EXACT_STATES_MAX=1u \
 		$(if $(filter %/11,$@),-DPAGES_CANARY=11) -o $@ $(filter %.c %.a,$^)
 
 $(B)/host/tests/pages_canaries: tests/core/pages/canaries.c $(PAGES_CANARIES) $(PAGES_TURNS) $(B)/host/bin/sim-pages

@@ -2,7 +2,7 @@
 # Tests of core/trace. Each test_NAME.c becomes build/host/tests/trace_NAME. They link only core and
 # the built-in list of routines, and run under the sanitizers.
 
-TRACE_TEST_CFLAGS := -std=gnu11 -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined \
+TRACE_TEST_CFLAGS := $(STD) -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined \
 	-fno-sanitize-recover=all -I$(top) $(WARN)
 
 TRACE_TESTS := $(patsubst tests/core/trace/test_%.c,$(B)/host/tests/trace_%, \

@@ -12,18 +12,18 @@ $(pager_test_stubs:%=$(pager_test_dir)/%.c): $(pager_test_dir)/%_S.c: node/defs/
 
 .SECONDEXPANSION:
 $(pager_test_dir)/%_S.o: $(pager_test_dir)/%_S.c $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
-	$(NODE_CC) -std=gnu11 -O2 -DMIG_EOPNOTSUPP=0x4000002d -w -c -o $@ $<
+	$(NODE_CC) $(STD) -O2 -DMIG_EOPNOTSUPP=0x4000002d -w -c -o $@ $<
 
 $(pager_test_dir)/%.o: tests/node/libpager/%.c $(wildcard tests/node/libpager/*.h) $$(NODE_PAGER_HEADERS) $$(NODE_PORTS_HEADER) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
-	$(NODE_CC) -std=gnu11 -O2 -g -D_GNU_SOURCE $(WARN) -I. -I$(pager_test_dir) -c -o $@ $<
+	$(NODE_CC) $(STD) -O2 -g -D_GNU_SOURCE $(WARN) -I. -I$(pager_test_dir) -c -o $@ $<
 
 $(pager_test_dir)/memory_object_user.c: $(MIG_READY)
 	@mkdir -p $(@D)
 	tools/mig user mach/memory_object.defs $@ $(@:.c=.h)
 
 $(pager_test_dir)/memory_object_user.o: $(pager_test_dir)/memory_object_user.c $$(NODE_HEADERS)
-	$(NODE_CC) -std=gnu11 -O2 -w -c -o $@ $<
+	$(NODE_CC) $(STD) -O2 -w -c -o $@ $<
 
 $(pager_test_dir)/kernels.o $(pager_test_dir)/lines.o $(pager_test_dir)/burst.o: $(pager_test_dir)/memory_object_user.c
 

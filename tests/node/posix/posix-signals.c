@@ -110,7 +110,7 @@ ends (void (*action) (void), int signal)
 static void
 compute (void)
 {
-  for (volatile unsigned long i = 0;; i++)
+  for (;;)
     ;
 }
 

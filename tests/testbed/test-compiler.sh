@@ -1,0 +1,43 @@
+#!/bin/bash
+# SPDX-License-Identifier: GPL-2.0-or-later
+# Checks that an old compiler is refused in one line, and that initializers clear unions. Prints TAP.
+cd "$(dirname "$0")/../.." || exit 1
+folder=$(mktemp -d) || exit 1
+trap 'rm -rf "$folder"' EXIT
+count=0 failed=0
+
+result() # TEXT; after the command that decides
+{
+	if [ $? = 0 ]; then
+		echo "ok $((++count)) - $1"
+	else
+		echo "not ok $((++count)) - $1"
+		sed 's/^/# /' "$folder/log"
+		failed=1
+	fi
+}
+
+refuses_old_gcc() # COMMAND...
+{
+	! PATH=$folder:$PATH timeout 60 "$@" >"$folder/log" 2>&1 && [ "$(wc -l <"$folder/log")" = 1 ] &&
+		grep -q 'needs GCC 16 or later, but gcc is 12.2.0' "$folder/log"
+}
+
+echo 1..3
+printf '#!/bin/sh\necho 12.2.0\n' >"$folder/gcc" && chmod +x "$folder/gcc"
+refuses_old_gcc make --no-print-directory help
+result 'make names the compiler that it needs'
+refuses_old_gcc ./drove sim --worlds 1
+result '... and so does ./drove'
+
+cat >"$folder/union.c" <<'END'
+union item { char first; char all[64]; };
+[[gnu::noinline]] static void soil (void) { volatile char old[256]; for (int i = 0; i < 256; i++) old[i] = 1; }
+[[gnu::noinline]] static int last (void) { volatile union item item = { .first = 1 }; return item.all[63]; }
+int main (void) { soil (); return last (); }
+END
+# shellcheck disable=SC2016 # make expands it
+make -s --eval 'union: ; $(CC) $(STD) -o $(folder)/union $(folder)/union.c && $(folder)/union' \
+	folder="$folder" union >"$folder/log" 2>&1
+result 'an initializer leaves no old bytes in a union'
+exit $failed
