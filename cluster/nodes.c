@@ -218,7 +218,7 @@ show (const struct node *node)
 
 /* Asks all nodes at the same time, shows what they answer, and ends the process, because threads
    may still wait for a node.  WATCHER is the process that repeats this, or 0.  */
-static _Noreturn void
+[[noreturn]] static void
 show_all (pid_t watcher)
 {
   pthread_t thread;

@@ -260,7 +260,7 @@ read_options (char **words, struct options *options)
 int
 main (int argc, char **argv)
 {
-  struct options options = { 0 };
+  struct options options = {};
   char **words, *node = NULL, *at;
 
   if (argc > 1 && strcmp (argv[1], "--help") == 0)

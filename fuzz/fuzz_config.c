@@ -32,7 +32,7 @@ command_line (char *text, size_t size)
 {
   char program[] = "netmsg", *words[WORDS_MAX + 2] = { program };
   struct options options;
-  struct complaint complaint = { 0 };
+  struct complaint complaint = {};
   int count = 1;
   for (char *end = text + size; text < end && count <= WORDS_MAX; text += strlen (text) + 1)
     words[count++] = text;

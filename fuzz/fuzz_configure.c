@@ -140,7 +140,7 @@ check_settings (const struct configuration *given, const struct configuration *c
 int
 LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
 {
-  struct configuration configuration = { 0 }, expected = { 0 };
+  struct configuration configuration = {}, expected = {};
   char problem[configure_problem_bytes] = "";
   if (size < 1)
     return 0;

@@ -11,7 +11,7 @@
 
 #include "core/wire/wire.h"
 
-static void leave_process (int status) __attribute__ ((noreturn));
+[[noreturn]] static void leave_process (int status);
 #define _exit leave_process
 #define usleep(us) ((void)(us))
 #define O_NOTRANS 0

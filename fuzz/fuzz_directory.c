@@ -359,7 +359,7 @@ find_here (char *buffer, size_t room)
 static void
 look_up (const char *path, bool parent)
 {
-  struct last_name last = { 0 };
+  struct last_name last = {};
   int error = parent ? path_lookup_last (AT_FDCWD, path, &last)
                      : path_lookup (FD, path, HURD_O_READ, 0, &last.directory);
   if (error)
@@ -403,7 +403,7 @@ LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
   size_t room = data[1] | (data[2] & 15) << 8,
          length = data[3] < size - HEAD_BYTES ? data[3] : size - HEAD_BYTES;
   char *path = malloc (length + 1), *buffer = malloc (room + !room);
-  mach_port_t ports[INIT_PORT_MAX] = { 0 };
+  mach_port_t ports[INIT_PORT_MAX] = {};
   memcpy (path, data + HEAD_BYTES, length);
   path[length] = '\0';
   answers = data + HEAD_BYTES + length;

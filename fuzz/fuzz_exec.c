@@ -325,7 +325,7 @@ put_exec (const struct exec_order *order)
 static void
 exec (const struct client_order *order)
 {
-  struct exec_order what = { 0 };
+  struct exec_order what = {};
   size_t given = order->words * (order->bits & CLIENT_LONG ? 16u : 8u);
   memcpy (&what, &client.message.head + 1, given < sizeof what ? given : sizeof what);
   size_t body = put_exec (&what);
@@ -391,7 +391,7 @@ begin (void)
   machine_memory_begin (0);
   memset (&server, 0, sizeof server);
   calls_left = 0;
-  machine_file_begin (&(struct machine_file){ 0 }, &client, fails);
+  machine_file_begin (&(struct machine_file){}, &client, fails);
   client_begin (&client, kernel);
   mk_allocate (machine_task (), MK_PORT_SET, &server.port_set);
   server.boot_set = server.port_set; /* there is only one thread here */

@@ -296,7 +296,7 @@ begin (void)
   static bool lwip_runs;
   struct mk *kernel = machine_ports_begin ();
   machine_memory_begin (0);
-  server = (struct server){ 0 };
+  server = (struct server){};
   allocations_left = 0;
   random_state = 1;
   dr_assert (server_open (&server));

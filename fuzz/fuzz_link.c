@@ -103,7 +103,7 @@ carry (struct side *from, struct side *to, uint64_t now, struct fate *fate)
               memcpy (from->late[from->lates++].data, datagram, n);
               break;
             }
-          /* fall through */
+          [[fallthrough]];
         default:
           arrive (to, from, now, datagram, n);
           break;

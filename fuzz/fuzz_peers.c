@@ -13,7 +13,7 @@ int
 LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
 {
   struct peers peers;
-  struct complaint complaint = { 0 };
+  struct complaint complaint = {};
   if (peers_parse ("file", (const char *)data, size, &peers, &complaint))
     {
       for (size_t i = 0; i < peers.count; i++)

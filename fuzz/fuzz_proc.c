@@ -221,7 +221,7 @@ begin (void)
   struct mk *kernel = machine_ports_begin ();
   machine_memory_begin (0);
   machine_now_ms = 1000;
-  proc_server = (struct proc_server){ 0 };
+  proc_server = (struct proc_server){};
   client_begin (&client, kernel);
   make_ports ();
   greet_first_task ();

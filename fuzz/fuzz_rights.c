@@ -87,7 +87,7 @@ settle (struct scene *s, uint64_t now)
 int
 LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
 {
-  struct scene s = { 0 };
+  struct scene s = {};
   struct node_world asks
       = { &s, on_send, on_connect, on_root, on_root_came, on_wrong, on_trace, NULL };
   struct rights_config config;

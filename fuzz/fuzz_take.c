@@ -434,7 +434,7 @@ LLVMFuzzerTestOneInput (const uint8_t *data, size_t size)
 {
   enum { BODY_AT = HAPPENS_BYTES + SLOTS_MAX + 1 };
   static struct scene scene;
-  struct came came = { 0 };
+  struct came came = {};
   size_t bytes = size > BODY_AT ? (size - BODY_AT) & ~(size_t)7 : 0;
   bool complex = data != NULL && size > BODY_AT && (data[0] & COMPLEX);
   if (size < BODY_AT || bytes > BODY_BYTES_MAX || !possible (data + BODY_AT, bytes, complex))

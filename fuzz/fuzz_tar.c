@@ -74,7 +74,7 @@ unpack (const uint8_t *archive, size_t size, size_t piece)
   struct store store;
   struct unpack state;
   struct tar *tar = malloc (sizeof *tar);
-  struct outcome o = { 0 };
+  struct outcome o = {};
   dr_assert (store_init (&store, &source, STORE_BYTES, now, dying) == 0);
   struct tar_sink sink = unpack_start (&state, &store);
   tar_start (tar, &sink);

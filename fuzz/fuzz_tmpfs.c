@@ -67,7 +67,7 @@ server_uncleared (size_t bytes)
 struct disk_usage
 server_report_usage (void)
 {
-  return (struct disk_usage){ 0 };
+  return (struct disk_usage){};
 }
 
 int
@@ -411,7 +411,7 @@ begin (void)
   mach_port_t port;
   mach_msg_type_name_t kind;
   machine_memory_begin (0);
-  server = (struct server){ 0 };
+  server = (struct server){};
   pool.idle = IDLE;
   filemap_counts.maps = 1; /* keeps the server from ending during this check */
   mk_allocate (machine_task (), MK_PORT_SET, &server.receive_set);

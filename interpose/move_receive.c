@@ -26,7 +26,7 @@ replace_missing (const struct ports *ports, const struct probe *probe, mach_port
 static uint32_t
 count_messages (mach_port_t port)
 {
-  mach_port_status_t status = { 0 };
+  mach_port_status_t status = {};
 
   mach_port_get_receive_status (mach_task_self (), port, &status);
   return status.mps_msgcount;

@@ -23,7 +23,7 @@ static void
 change_references (const mach_msg_header_t *message, int sign)
 {
   mach_port_t self = mach_task_self ();
-  struct map counts = { 0 };
+  struct map counts = {};
   struct wire_walk walk;
   struct wire_item item;
 

@@ -69,7 +69,7 @@ overlong_client (const struct pager_requests *requests)
 static struct client *
 client_of_fullest_machine (const struct pager_requests *requests)
 {
-  uint64_t bytes[MACHINES] = { 0 };
+  uint64_t bytes[MACHINES] = {};
   unsigned fullest = 0;
   struct client *longest = NULL;
   for (const struct client *c = requests->lines; c; c = c->line.next)

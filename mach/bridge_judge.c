@@ -251,7 +251,7 @@ bridge_judge (struct bridge *bridge, const struct rights_action *action, const s
   bool local = action->to.reference == WIRE_LOCAL;
   uint32_t count = count_rights (action->message);
   bool few = count <= BRIDGE_THREAD_RIGHTS_MAX; /* a thread may own the message for a moment */
-  struct treatment treatment = { 0 };
+  struct treatment treatment = {};
   mach_port_t name = action->to.name;
 
   if (action->source != 0

@@ -305,7 +305,7 @@ take_bequest (struct bridge *bridge, mach_msg_header_t *header)
       return;
     }
   controls_object_is_lost (&bridge->controls, object);
-  memory_is_lost (bridge->lost_memory, object, &(struct page_history){ 0 });
+  memory_is_lost (bridge->lost_memory, object, &(struct page_history){});
 }
 
 struct receiving

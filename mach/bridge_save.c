@@ -143,7 +143,7 @@ static bool
 await_pager (mach_port_t reply, uint64_t deadline_us)
 {
   uint64_t now_us = bridge_now ();
-  mig_reply_header_t answer = { 0 };
+  mig_reply_header_t answer = {};
 
   if (whole_msg (&answer.Head, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, reply,
                  now_us < deadline_us ? (deadline_us - now_us) / 1000 : 0, MACH_PORT_NULL)

@@ -83,7 +83,7 @@ controls_history (const struct controls *controls, uint32_t proxy, struct page_h
 {
   const struct map *records = &controls->records;
 
-  *history = (struct page_history){ 0 };
+  *history = (struct page_history){};
   for (size_t i = 0; i < records->slots; i++)
     {
       const struct control *control = records->keys[i] != 0 ? records->values[i] : NULL;
@@ -132,7 +132,7 @@ list_pages (struct controls *controls, struct control *control)
 static void
 learn_pages (struct controls *controls, struct control *control)
 {
-  control->history = (struct page_history){ 0 };
+  control->history = (struct page_history){};
   struct object_pages list = list_pages (controls, control);
 
   control->gap_from = control->stuck_until_us = 0;
@@ -281,7 +281,7 @@ controls_proxy_closes (struct controls *controls, uint32_t proxy)
       if (control == NULL || control->proxy != proxy)
         continue;
       control->proxy = NO_PROXY;
-      control->history = (struct page_history){ 0 };
+      control->history = (struct page_history){};
     }
 }
 

@@ -259,7 +259,7 @@ give_build (struct given *given, const struct wire_message *message, mach_port_t
 {
   struct builder builder = { given, message, proxies, NULL, 0, 0 };
 
-  *given = (struct given){ 0 };
+  *given = (struct given){};
   given->message = malloc (WIRE_HEADER_BYTES + message->body.bytes);
   if (message->rights_count > 1)
     given->extras = malloc (message->rights_count * sizeof *given->extras);

@@ -11,7 +11,7 @@
 static inline vm_size_t
 machine_bytes (void)
 {
-  struct host_basic_info info = { 0 };
+  struct host_basic_info info = {};
   mach_msg_type_number_t count = HOST_BASIC_INFO_COUNT;
   mach_port_t host = mach_host_self ();
 

@@ -27,7 +27,7 @@ map_free (struct map *map)
 {
   free (map->keys);
   free (map->values);
-  *map = (struct map){ 0 };
+  *map = (struct map){};
 }
 
 void *

@@ -44,7 +44,7 @@ void
 objects_init (struct objects *objects)
 {
   pthread_mutex_init (&objects->lock, NULL);
-  objects->stand_ins = objects->pagers = (struct map){ 0 };
+  objects->stand_ins = objects->pagers = (struct map){};
 }
 
 bool

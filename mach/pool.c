@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-_Static_assert (POOL_STEP_BYTES *POOL_CLASSES *(POOL_CLASSES + 1) / 2 * POOL_KEPT_MAX <= 4u << 20,
-                "what is kept is as said");
+static_assert (POOL_STEP_BYTES *POOL_CLASSES *(POOL_CLASSES + 1) / 2 * POOL_KEPT_MAX <= 4u << 20,
+               "what is kept is as said");
 
 /* Returns the class for blocks of this size.  NULL: such blocks are not kept, or another thread
    uses the class.  */

@@ -20,8 +20,8 @@
    more than ours.  So a count below this number is exact.  */
 #define SURPLUS_REFERENCES 4096
 
-_Static_assert (OUR_REFERENCES_MAX + WIRE_RIGHTS_MAX < COUNTED_REFERENCES_MAX,
-                "what we take is counted");
+static_assert (OUR_REFERENCES_MAX + WIRE_RIGHTS_MAX < COUNTED_REFERENCES_MAX,
+               "what we take is counted");
 
 uint64_t
 refuse_count_rights (const mach_msg_header_t *message)

@@ -19,7 +19,7 @@ take_port (struct unread *unread, uint64_t port)
       {
         uint64_t bytes = unread->ports[i].bytes;
 
-        unread->ports[i] = (struct unread_port){ 0 };
+        unread->ports[i] = (struct unread_port){};
         return bytes;
       }
   return 0;
@@ -52,7 +52,7 @@ unread_answered (struct unread_request *request)
 {
   if (request->of != NULL && request->of->shortage == request->shortage)
     request->of->bytes -= request->bytes;
-  *request = (struct unread_request){ 0 };
+  *request = (struct unread_request){};
 }
 
 void

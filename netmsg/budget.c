@@ -201,14 +201,14 @@ sends_too_much (const struct service *service, const struct member *member)
   return !bridge_can_copy (service->bridge, status.giant_bytes);
 }
 
-_Static_assert (PAGES_FROM_BYTES <= LINK_SMALL_MESSAGE_BYTES, "only small ones lie in the heap");
+static_assert (PAGES_FROM_BYTES <= LINK_SMALL_MESSAGE_BYTES, "only small ones lie in the heap");
 
 /* Returned pages wait like answers.  They do not count in a shortage, because the end of the
    session would lose their changes.  */
 static struct bridge_transit
 transit_of (struct service *service, const struct member *member)
 {
-  struct bridge_transit transit = { 0 };
+  struct bridge_transit transit = {};
   struct link_status status;
   struct rights_use use;
 

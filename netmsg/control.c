@@ -207,7 +207,7 @@ say_goodbye (void)
 
 /* Ends netmsg.  REPLY is sent just before that, and may be NULL.  Several threads can come here at
    once.  All tell the same result, and the last one exits.  */
-static _Noreturn void
+[[noreturn]] static void
 stop (mig_reply_header_t *reply)
 {
   __atomic_store_n (&running->stopping, true, __ATOMIC_SEQ_CST);

@@ -100,7 +100,7 @@ answer_read (const struct asker *asker, const char *data, uint32_t bytes, bool s
                                           .msgt_size = 8,
                                           .msgt_inline = TRUE,
                                           .msgt_longform = TRUE } } };
-  size_t start = offsetof (__typeof__ (reply), data);
+  size_t start = offsetof (typeof (reply), data);
   mach_msg_return_t result;
   vm_address_t copy;
 
@@ -254,7 +254,7 @@ answer_kept (const struct asker *asker, const struct answers_answer *kept)
   } reply;
   const uint8_t *from = kept->bytes;
   uint8_t *body = reply.bytes + WIRE_HEADER_BYTES;
-  struct wire_item special = { 0 };
+  struct wire_item special = {};
   uint32_t bytes;
   vm_address_t copy;
   bool has_memory;
@@ -369,7 +369,7 @@ make_status (const uint8_t *body, const struct wire_item *status, struct lookup_
   size_t bytes = status->data_offset + status->bytes - status->offset;
   const struct int_item success = int_item (0);
   uint32_t length = sizeof success + bytes;
-  io_statbuf_t file = { 0 };
+  io_statbuf_t file = {};
 
   if (status->bytes >= sizeof file)
     memcpy (&file, body + status->data_offset, sizeof file);
@@ -400,7 +400,7 @@ read_lookup_reply (const mach_msg_header_t *message, struct lookup_reply *reply)
   for (int i = 0; i < ITEMS; i++)
     if (!wire_next (&walk, &items[i]))
       return false;
-  if (!is_lookup_reply (body, items) || wire_next (&walk, &(struct wire_item){ 0 }))
+  if (!is_lookup_reply (body, items) || wire_next (&walk, &(struct wire_item){}))
     return false;
   reply->port = wire_get_port (body, &items[PORT], 0);
   memcpy (&reply->error, body + items[ERROR].data_offset, sizeof reply->error);

@@ -113,7 +113,7 @@ file_cache_pending (struct file_caches *caches, struct file_cache *cache, enum p
   pending->cache = cache != NULL ? cache->number : 0;
   pending->holder = cache != NULL ? cache->holder : 0;
   pending->begun
-      = cache != NULL ? answers_begin (cache->answers, bridge_now ()) : (struct answers_begun){ 0 };
+      = cache != NULL ? answers_begin (cache->answers, bridge_now ()) : (struct answers_begun){};
   if (take_port (caches, &pending->port))
     {
       if (mach_port_extract_right (mach_task_self (), pending->port, MACH_MSG_TYPE_MAKE_SEND_ONCE,

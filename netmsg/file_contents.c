@@ -41,7 +41,7 @@ file_contents_known (struct file_cache *cache, uint64_t view, uint64_t node)
   const struct file_room *room = room_find (cache, view, node);
 
   return room != NULL ? room_first_missing (room, room->start, room->end) == room->end
-                      : find_short (cache, view, node, &(struct answers_answer){ 0 });
+                      : find_short (cache, view, node, &(struct answers_answer){});
 }
 
 void

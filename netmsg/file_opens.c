@@ -18,6 +18,7 @@
 
 #include <mach/mig_errors.h>
 #include <mach_debug/mach_debug.h>
+#include <stdckdint.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -206,7 +207,7 @@ seek_here (struct file_caches *caches, struct file_cache *cache, struct proxy_no
     return leave_position (caches, note);
   position = whence == SEEK_SET ? 0 : whence == SEEK_END ? (int64_t)length : note->position;
   asker = asker_of (message);
-  if (__builtin_add_overflow (position, (int64_t)request->offset.number, &position) || position < 0)
+  if (ckd_add (&position, position, (int64_t)request->offset.number) || position < 0)
     answer_error (&asker, WIRE_EINVAL);
   else if (claims && (uint64_t)position > length)
     answer_error (&asker, WIRE_ENXIO);
@@ -286,7 +287,7 @@ send_position (struct service *service, uint32_t proxy, mach_port_t file, int64_
     mach_msg_header_t header;
     mig_reply_header_t reply;
     char bytes[256];
-  } answer = { 0 };
+  } answer = {};
   mach_port_t self = mach_task_self (), port, reply;
   mach_msg_type_name_t type;
   struct proxy *suspended;

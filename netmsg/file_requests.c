@@ -22,7 +22,7 @@ send_lookup (struct file_caches *caches, struct file_cache *cache, const struct 
 
   strcpy (request.name, name);
   file_cache_ask (caches, pending->proxy, pending->file, reply, &request.header, PROMISE_LOOKUP,
-                  offsetof (__typeof__ (request), name) + ITEM_PADDED (strlen (name) + 1), false);
+                  offsetof (typeof (request), name) + ITEM_PADDED (strlen (name) + 1), false);
 }
 
 /* --- Requests to files ------------------------------------------------------------- */
@@ -58,7 +58,7 @@ file_cache_node_named (struct file_caches *caches, struct file_cache *cache,
                        const struct proxy_note *note, const char *name)
 {
   const int start[] = { DIR_LOOKUP, WIRE_O_NOLINK };
-  struct file_question question = { 0 };
+  struct file_question question = {};
   struct answers_question asked;
   struct answers_answer answer;
   struct proxy_note *found;
@@ -82,7 +82,7 @@ answer_found (struct file_caches *caches, struct file_cache *cache, const struct
               const struct answers_answer *answer, int flags, mach_msg_header_t *message,
               bool *known)
 {
-  struct found_file found = { 0 };
+  struct found_file found = {};
   mach_port_t port = answer->port;
   struct asker asker;
 
@@ -109,7 +109,7 @@ take_lookup (struct file_caches *caches, struct file_cache *cache, uint32_t prox
              const struct proxy_note *note, mach_msg_header_t *message)
 {
   const struct dir_lookup_start *lookup = (const struct dir_lookup_start *)message;
-  struct file_question question = { 0 };
+  struct file_question question = {};
   struct answers_question asked;
   struct answers_answer answer;
   struct pending *pending;
@@ -148,7 +148,7 @@ take_ordinary (struct file_caches *caches, struct file_cache *cache, uint32_t pr
 {
   size_t length = message->msgh_size - sizeof *message;
   int reads = message->msgh_id == DIR_READDIR ? note->flags & WIRE_O_READ : 0;
-  struct file_question question = { 0 };
+  struct file_question question = {};
   struct answers_question asked;
   struct answers_answer answer;
   struct pending *pending;
@@ -206,7 +206,7 @@ file_cache_renew (struct file_caches *caches, struct file_cache *cache, const st
   pending->view = read->view;
   pending->node = read->node;
   pending->flags = 0;
-  pending->question = (struct file_question){ 0 };
+  pending->question = (struct file_question){};
   send_lookup (caches, cache, pending, "", false, reply);
 }
 

@@ -183,11 +183,11 @@ borrow (struct file_caches *caches, uint32_t proxy, mach_port_t file, struct pro
 static void
 send_gathered (struct file_caches *caches, struct borrowed *borrowed, mach_port_t reply)
 {
-  __typeof__ (borrowed->request) *request = &borrowed->request;
+  typeof (borrowed->request) *request = &borrowed->request;
 
   request->age = number_item (bridge_now () - borrowed->written_at);
   file_cache_ask (caches, borrowed->proxy, borrowed->file, reply, &request->header, PROMISE_WRITE,
-                  offsetof (__typeof__ (*request), data) + ITEM_PADDED (borrowed->unsaved), false);
+                  offsetof (typeof (*request), data) + ITEM_PADDED (borrowed->unsaved), false);
 }
 
 /* Sends the gathered bytes, which ends the loan.  AGAIN: asks for the next loan.  BORROWED may be
@@ -195,7 +195,7 @@ send_gathered (struct file_caches *caches, struct borrowed *borrowed, mach_port_
 static bool
 give_back (struct file_caches *caches, struct borrowed *borrowed, bool again)
 {
-  __typeof__ (borrowed->request) *request = &borrowed->request;
+  typeof (borrowed->request) *request = &borrowed->request;
   uint32_t bytes = borrowed->loan.bytes;
   struct pending *pending;
   mach_port_t reply;
@@ -269,7 +269,7 @@ repeat_request (struct file_caches *caches, struct borrowed *borrowed)
     pending = file_cache_pending (caches, NULL, PENDING_LOAN, &reply);
   if (pending == NULL)
     {
-      end_request (caches, borrowed, &(struct loan_terms){ 0 }, WIRE_EIO);
+      end_request (caches, borrowed, &(struct loan_terms){}, WIRE_EIO);
       return;
     }
   pending->proxy = borrowed->proxy;
@@ -313,7 +313,7 @@ file_writes_finish (struct file_caches *caches, const struct pending *pending,
 {
   enum { NODE, STAMP, LEASE, ROOM, END, NUMBERS };
   struct borrowed *borrowed = find_borrowed (caches, pending->proxy);
-  struct loan_terms terms = { 0 };
+  struct loan_terms terms = {};
   uint64_t numbers[NUMBERS];
   int error = read_numbers (message, true, numbers, NUMBERS) ? 0 : reply_error (message);
 

@@ -159,7 +159,7 @@ close_inherited (const struct options *options)
     close (fd);
 }
 
-static _Noreturn void
+[[noreturn]] static void
 become_server (const struct options *options, const char *served)
 {
   struct complaint complaint;

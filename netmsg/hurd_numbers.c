@@ -32,7 +32,7 @@ static const struct
 const char *
 wire_error_text (int code)
 {
-  static _Thread_local char number[32];
+  static thread_local char number[32];
 
   for (size_t i = 0; i < sizeof texts / sizeof texts[0]; i++)
     if (texts[i].code == code)

@@ -104,7 +104,7 @@ static bool
 ask_root (struct service *service, struct member *member, uint64_t deadline, mach_port_t *root,
           struct complaint *complaint)
 {
-  struct root_request request = { 0 };
+  struct root_request request = {};
 
   if (rights_get_root (bridge_rights (service->bridge), bridge_now (), member->session,
                        &request.request)

@@ -71,7 +71,7 @@ place_drop (struct place *place)
 {
   drop_port (place->directory);
   drop_port (place->top);
-  *place = (struct place){ 0 };
+  *place = (struct place){};
 }
 
 bool
@@ -130,7 +130,7 @@ ascend (mach_port_t root, bool is_local, mach_port_t parent)
   struct sought_root sought = { .file = root };
   mach_port_t here = root_file_identity (parent), at = parent;
   mach_port_t own_root = root_path_identity ("/");
-  struct ascent ascent = { 0 };
+  struct ascent ascent = {};
   bool crossed = false, is_top = false, has_own_root = false;
   unsigned passes = is_local && is_root (&sought, at, here);
 

@@ -177,7 +177,7 @@ must_hide (struct mount_root *self, mach_port_t dotdot, struct place *place)
   struct ascent ascent;
   bool is_local = self->is_local, result;
 
-  *place = (struct place){ 0 };
+  *place = (struct place){};
   if (mach_port_mod_refs (mach_task_self (), root, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     return false;
   pthread_mutex_unlock (&self->lock);
@@ -250,7 +250,7 @@ hide_without_host (struct mount_root *self, mach_port_t dotdot, bool administrat
   pthread_mutex_lock (&self->lock);
   self->checks[administrator]--;
   if (!too_deep
-      || reparent (self, &self->indirect, dotdot, true, &(struct place){ 0 }) != KERN_SUCCESS)
+      || reparent (self, &self->indirect, dotdot, true, &(struct place){}) != KERN_SUCCESS)
     return NULL;
   return &self->indirect;
 }
@@ -267,7 +267,7 @@ root_below (struct mount_root *self, mach_port_t dotdot, const struct requester 
 {
   bool administrator = requester->administrator, shares = !requester->only_reads;
   bool looks = may_check (self, administrator), same, hidden;
-  struct place place = { 0 };
+  struct place place = {};
   kern_return_t result;
 
   *entrance = entrance_find (self, dotdot);

@@ -311,7 +311,7 @@ struct inbox
   unsigned sender_count;
   uint8_t buffer[DATAGRAM_BYTES_MAX];
 };
-_Static_assert (DATAGRAM_BYTES_MAX >= UDP_RECORDS_BYTES, "inet refuses a smaller buffer");
+static_assert (DATAGRAM_BYTES_MAX >= UDP_RECORDS_BYTES, "inet refuses a smaller buffer");
 
 static void
 drop_sender (struct inbox *inbox, mach_port_t sender)
@@ -336,7 +336,7 @@ move_memory (void *to, size_t room, data_t from, mach_msg_type_number_t bytes)
 static bool
 sender_address (mach_port_t sender, struct link_address *address)
 {
-  struct sockaddr_in socket_address = { 0 };
+  struct sockaddr_in socket_address = {};
   data_t data = (data_t)&socket_address;
   mach_msg_type_number_t bytes = sizeof socket_address;
   int family;

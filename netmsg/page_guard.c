@@ -88,7 +88,7 @@ end_programs (void *argument)
 static void
 discard_all (struct workers *workers, mach_port_t will)
 {
-  const struct page_history unknown = { 0 };
+  const struct page_history unknown = {};
 
   while (expects_more (will))
     {

@@ -207,7 +207,7 @@ peers_parse (const char *file, const char *text, size_t bytes, struct peers *pee
   struct position position = { file, 0, complaint };
   const char *end = text + bytes;
 
-  *peers = (struct peers){ 0 };
+  *peers = (struct peers){};
   while (text < end)
     {
       const char *newline = memchr (text, '\n', end - text);
@@ -272,7 +272,7 @@ peers_load (const char *file, struct peers *peers, struct complaint *complaint)
   size_t bytes = 0;
   bool good;
 
-  *peers = (struct peers){ 0 };
+  *peers = (struct peers){};
   if (strcmp (file, DEFAULT_PEERS_FILE) == 0 && access (file, F_OK) != 0 && errno == ENOENT)
     return true;
   if (!read_file (file, &text, &bytes, complaint))
@@ -286,7 +286,7 @@ void
 peers_free (struct peers *peers)
 {
   free (peers->list);
-  *peers = (struct peers){ 0 };
+  *peers = (struct peers){};
 }
 
 const struct peer *

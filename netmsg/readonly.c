@@ -75,7 +75,7 @@ struct lock_start
 static bool
 locks_others_out (const mach_msg_header_t *message)
 {
-  struct lock_start start = { 0 };
+  struct lock_start start = {};
 
   memcpy (&start, message, message->msgh_size < sizeof start ? message->msgh_size : sizeof start);
   return message->msgh_id == FILE_LOCK

@@ -59,7 +59,7 @@ static int
 refuse_creation (mach_port_t directory, const char *name)
 {
   const char *slash = strrchr (name, '/');
-  string_t parent_name = { 0 }, retry_name;
+  string_t parent_name = {}, retry_name;
   mach_port_t parent;
   retry_type retry;
 
@@ -179,7 +179,7 @@ allow_reading (struct report *report)
 static int
 answer_read_only (mach_msg_header_t *request)
 {
-  struct report report = { 0 };
+  struct report report = {};
   mach_msg_header_t *header = &report.head.Head;
   int error = ask_server (request, &report);
 

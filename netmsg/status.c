@@ -47,7 +47,7 @@ row_of (const struct member *member)
 {
   const struct peer *peer = member->peer;
   struct link_status status;
-  struct row row = { 0 };
+  struct row row = {};
 
   snprintf (row.cells[PEER], CELL_BYTES, "%s", peer->name);
   if (member->link == NULL)
@@ -94,7 +94,7 @@ print_row (FILE *out, const int *widths, const struct row *row)
 static void
 print_peers (FILE *out, const struct service *service)
 {
-  int widths[COLUMNS] = { 0 };
+  int widths[COLUMNS] = {};
   struct row row;
 
   widen (widths, &headings);

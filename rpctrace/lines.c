@@ -332,7 +332,7 @@ writes_to (void *ctx, mach_port_t port)
   return true;
 }
 
-_Static_assert (INTERPOSE_KEY_DEAD == TRACE_KEY_DEAD, "both have the same keys");
+static_assert (INTERPOSE_KEY_DEAD == TRACE_KEY_DEAD, "both have the same keys");
 
 /* After a failure nothing is freed: the program ends.  */
 struct lines *

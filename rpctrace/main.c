@@ -43,7 +43,7 @@ struct front
 static volatile int reports = -1; /* used by signal handlers */
 
 /* Runs in the child.  Waits until it is traced, then becomes the program.  */
-static void __attribute__ ((noreturn))
+[[noreturn]] static void
 become_program (char **program, int go)
 {
   ssize_t got;

@@ -174,7 +174,7 @@ int
 main (int argc, char **argv)
 {
   const char *figure = argc > 1 ? argv[1] : BENCH_FIGURE;
-  struct end e[2] = { 0 };
+  struct end e[2] = {};
   uint8_t key[LINK_KEY_BYTES];
   uint64_t request;
   open_end (&e[0], 1);

@@ -37,7 +37,7 @@ static inline void
 sim_options (int argc, char **argv, const char *usage, const struct sim_option *options)
 {
   enum { HELP = SIM_OPTIONS_MAX };
-  struct option longs[SIM_OPTIONS_MAX + 2] = { { 0 } };
+  struct option longs[SIM_OPTIONS_MAX + 2] = {};
   char *slash = strrchr (argv[0], '/');
   int count = 0;
   if (slash)

@@ -65,7 +65,7 @@ open_process (pid_t pid)
 static void
 ask_for_short_slices (void)
 {
-  struct sched_attr attributes = { 0 };
+  struct sched_attr attributes = {};
 
   if (syscall (SYS_sched_getattr, 0, &attributes, sizeof attributes, 0) < 0)
     return;
@@ -147,7 +147,7 @@ main (int argc, char **argv)
       = "usage: guard [--pid FILE] [--status FILE] [--log FILE] [--watch PID] PROGRAM [ARG...]\n"
         "Run PROGRAM, and end it on SIGTERM or when process PID ends.  The pid file exists while\n"
         "PROGRAM runs.  Its exit status (or 128 + signal) is written to the status file.\n";
-  struct guard g = { 0 };
+  struct guard g = {};
   int c;
   while ((c = getopt_long (argc, argv, "+h", options, NULL)) != -1)
     switch (c)

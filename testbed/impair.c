@@ -104,7 +104,7 @@ impair_frame (struct impair *m, unsigned from, unsigned to, unsigned length, uin
 {
   assert (from < IMPAIR_PORTS && to < IMPAIR_PORTS);
   struct impair_path *path = &m->path[from][to];
-  struct draws d = { 0 };
+  struct draws d = {};
   pass_setting (&m->port[from], path, &d);
   pass_setting (&m->all, path, &d);
   pass_setting (&m->port[to], path, &d);

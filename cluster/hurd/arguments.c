@@ -46,7 +46,7 @@ static void
 copy_command_line (const struct stand_in *stand_in, const char *node, vm_address_t vector)
 {
   struct command_line line;
-  vm_address_t words[WORDS_MAX] = { 0 }, page = PAGE_ADDRESS;
+  vm_address_t words[WORDS_MAX] = {}, page = PAGE_ADDRESS;
   unsigned count;
 
   memset (&line, 0, sizeof line);

@@ -12,7 +12,7 @@ meet_remote (mach_port_t rendezvous, mach_port_t proxy)
 {
   auth_t own = getauth (), result = MACH_PORT_NULL;
   idarray_t ids[ID_KINDS] = { NULL };
-  mach_msg_type_number_t counts[ID_KINDS] = { 0 };
+  mach_msg_type_number_t counts[ID_KINDS] = {};
 
   if (auth_server_authenticate (own, rendezvous, MACH_MSG_TYPE_COPY_SEND, proxy,
                                 MACH_MSG_TYPE_MAKE_SEND, &ids[USERS], &counts[USERS],

@@ -255,7 +255,7 @@ requests_serve_process (struct stand_ins *all, struct stand_in *stand_in,
       break;
     case PROC_MARK_EXIT:
       stand_in->has_status = true;
-      /* fall through */
+      [[fallthrough]];
     default:
       message_pass_on (message, stand_in->process);
     }

@@ -132,7 +132,7 @@ S_spread_count (mach_port_t door, int *slots, int *unknown)
 kern_return_t
 S_node_status (mach_port_t door, int *slots, int *used, int *load)
 {
-  struct host_load_info info = { { 0 } };
+  struct host_load_info info = {};
   mach_msg_type_number_t count = HOST_LOAD_INFO_COUNT;
   mach_port_t host = mach_host_self ();
   struct place_counts counts;

@@ -51,7 +51,7 @@ struct note
     } introduction;
   } data;
 };
-_Static_assert (sizeof (struct introduction) <= PLACE_MESSAGE_BYTES, "a note has too little room");
+static_assert (sizeof (struct introduction) <= PLACE_MESSAGE_BYTES, "a note has too little room");
 
 static struct peer peers[PEERS_MAX];
 static unsigned peer_count;
@@ -316,8 +316,7 @@ placed (struct peer *peer, const struct note *note)
     }
   /* The answer to this WANT may be a SPARE that has missed the exit status.  */
   if (message.kind == PLACE_WANT && message.want > 0 && before.slots_spare > 0)
-    send (peer->channel.out, NOTE_NUDGE, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND,
-          &(struct note){ 0 });
+    send (peer->channel.out, NOTE_NUDGE, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, &(struct note){});
   if (!place_is_offer (&message))
     return false;
   offers_add (peer - peers, message.grant, note->port.name);

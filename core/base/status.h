@@ -21,7 +21,7 @@ const char *dr_status_text (enum dr_status status);
 
 /* Reports that the condition WHAT was false, and does not return. A program may define its own; the
    default traps and writes nothing.  */
-void dr_assert_failed (const char *what, const char *file, int line) __attribute__ ((noreturn));
+[[noreturn]] void dr_assert_failed (const char *what, const char *file, int line);
 
 #define dr_assert(condition) \
   ((condition) ? (void)0 : dr_assert_failed (#condition, __FILE__, __LINE__))

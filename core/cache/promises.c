@@ -180,7 +180,7 @@ promises_leave (struct promises *p, uint64_t now, uint64_t number)
   forget_all_of (p, &p->table.recalled, number);
   if (holder->silent || holder->late)
     blame_machine (p, now, holder);
-  *holder = (struct holder){ 0 };
+  *holder = (struct holder){};
   p->counts.holders--;
 }
 
@@ -519,7 +519,7 @@ next_lost (struct promises *p, struct promises_action *action)
         *action = (struct promises_action){ .kind = PROMISES_LOST,
                                             .holder = p->holders[i].number,
                                             .machine = p->holders[i].machine };
-        p->holders[i] = (struct holder){ 0 };
+        p->holders[i] = (struct holder){};
         p->counts.holders--;
         return true;
       }

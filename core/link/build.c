@@ -85,7 +85,7 @@ static size_t
 finish (struct session *s, uint64_t now, uint8_t *buffer, size_t frame_bytes, bool eliciting,
         struct fragment *fragments)
 {
-  struct recovery_result result = { 0 };
+  struct recovery_result result = {};
   uint64_t number = s->recovery.next;
   size_t bytes = DATA_OVERHEAD_BYTES + frame_bytes;
   uint8_t *frames = buffer + DATA_FRAMES, *tag = frames + frame_bytes;

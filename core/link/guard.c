@@ -98,7 +98,7 @@ static bool
 cookie_proves (const struct guard *g, const struct link_address *from, const uint8_t *initiation)
 {
   const uint8_t *mac2 = initiation + INITIATION_MAC2;
-  uint8_t key[GUARD_KEY_BYTES] = { 0 };
+  uint8_t key[GUARD_KEY_BYTES] = {};
   if (memcmp (mac2, no_mac, sizeof no_mac) == 0)
     return false;
   for (unsigned i = 0; i < 2; i++)

@@ -141,7 +141,7 @@ session_result (struct session *s, struct recovery_result *result, uint64_t now,
 static bool
 take_ack (struct session *s, const struct frame *f, uint64_t now)
 {
-  struct recovery_result result = { 0 };
+  struct recovery_result result = {};
   if (recovery_ack (&s->recovery, f, now, &result) != DR_OK)
     return false;
   session_result (s, &result, now, f->range[0].last);
@@ -232,7 +232,7 @@ session_frames (struct session *s, uint64_t number, const uint8_t *frames, size_
                 uint64_t now)
 {
   struct dr_in in = dr_in (frames, bytes);
-  struct reading reading = { 0 };
+  struct reading reading = {};
   struct frame f;
 
   replay_mark (&s->replay, number);
@@ -367,7 +367,7 @@ judge_silence (struct session *s, uint64_t now)
 void
 session_tick (struct session *s, uint64_t now)
 {
-  struct recovery_result result = { 0 };
+  struct recovery_result result = {};
   unsigned probes = s->recovery.probe_count;
 
   judge_silence (s, now);

@@ -31,7 +31,7 @@ end (struct pages *p)
       if (page)
         page_poke (p, page);
     }
-  p->long_hold = (struct long_hold){ 0 };
+  p->long_hold = (struct long_hold){};
 }
 
 static bool
@@ -89,7 +89,7 @@ begin (struct pages *p, struct client *c)
     .latest = p->now + sooner (p->now - c->losses.since, p->config.limit_us / PART_OF_LIMIT),
     .patience_us = PATIENCE_ROUND_TRIPS * c->losses.round_trip_us + p->config.hold_us,
   };
-  c->losses = (struct losses){ 0 };
+  c->losses = (struct losses){};
 }
 
 void

@@ -211,7 +211,7 @@ use_by_page (const struct pages *p, const struct page *page, struct use *use)
 static struct use
 use_of_places (const struct pages *p)
 {
-  struct use use = { 0 };
+  struct use use = {};
   for (uint32_t i = 1; i < p->sets_used; i++)
     if (p->sets[i].refs)
       use.has |= p->sets[i].state.readers | writer_bit (&p->sets[i].state);

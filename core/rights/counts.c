@@ -112,7 +112,7 @@ rights_each_queue (const struct rights *r,
 {
   LIST_EACH (port, &r->ports, struct port, node)
     {
-      struct rights_queue_status st = { 0 };
+      struct rights_queue_status st = {};
       st.origin = port->identity.origin;
       st.epoch = port->identity.seal;
       st.serial = port->identity.serial;

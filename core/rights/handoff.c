@@ -245,7 +245,7 @@ claim_start (struct rights *r, struct claim *c, struct port *port, uint64_t hand
   /* The home node lets us hold only so many ports.  A relayed port counts for the granter
      instead.  A granter that names no home node wants to be the relay.  */
   if (claim_quota (r, c)->count > r->config.budget.ports_passed_max
-      || key_equal (&c->at.home, &(struct rights_key){ 0 }))
+      || key_equal (&c->at.home, &(struct rights_key){}))
     claim_unreachable (r, c);
   else
     claim_go (r, c);
@@ -355,7 +355,7 @@ static enum dr_status
 take_reference (struct rights *r, struct session *s, const struct frame *f, struct claim *c)
 {
   struct port *port = c->port;
-  struct resolved v = { 0 };
+  struct resolved v = {};
   bool from_home = f->type != FRAME_RELAYED, entrusted = f->type == FRAME_ENTRUSTED;
   enum dr_status st;
 

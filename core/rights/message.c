@@ -162,7 +162,7 @@ void
 message_drop_contents (struct message *m)
 {
   dr_buf_drop (m->wire.body.buf);
-  m->wire.body = (struct dr_slice){ 0 };
+  m->wire.body = (struct dr_slice){};
   for (uint32_t i = 0; i < m->wire.regions_count; i++)
     dr_buf_drop (m->wire.regions[i].buf);
   m->wire.regions_count = 0;

@@ -195,7 +195,7 @@ queue_session_down (struct rights *r, const struct session *s, uint64_t bytes_ma
 {
   const struct rights_budget *budget = &r->config.budget;
   uint64_t messages = (uint64_t)s->backlog + s->extra_markers;
-  struct leftover left = { 0 };
+  struct leftover left = {};
 
   if (messages == 0)
     return;

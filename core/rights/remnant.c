@@ -116,7 +116,7 @@ static enum dr_status
 take_spare (struct rights *r, struct session *s, const struct frame *f)
 {
   struct identity identity = { s->key, 0, f->id };
-  struct resolved v = { 0 };
+  struct resolved v = {};
   enum dr_status st = f->id ? desc_resolve_name (r, s, f->id, &identity, true, &v) : DR_OK;
 
   if (st)

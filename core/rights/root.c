@@ -66,7 +66,7 @@ static enum dr_status
 post_root (struct rights *r, struct session *s, struct frame *f, struct message *m)
 {
   uint8_t bytes[FRAME_CONTROL_BYTES_MAX];
-  struct offer offer = { 0 };
+  struct offer offer = {};
   struct note *note = note_new (r, s->id, 0, &(struct frame){ .type = FRAME_GET_ROOT });
   struct dr_buf *buf = dr_buf_new (&r->alloc, FRAME_CONTROL_BYTES_MAX);
   enum dr_status st = note && buf ? DR_OK : DR_NO_MEMORY;

@@ -119,6 +119,6 @@ struct location
 session_location (const struct session *home, const struct session *to)
 {
   if (to->confined)
-    return (struct location){ 0 };
+    return (struct location){};
   return (struct location){ .home = home->key, .address = home->address, .number = home->number };
 }

@@ -493,7 +493,7 @@ send_message (struct rights *r, struct port *port, struct message *m, struct rig
 {
   struct import *route = port->route;
   struct session *s = route->session;
-  struct parcel p = { 0 };
+  struct parcel p = {};
   enum dr_status st = parcel_offers (r, port, m, &p);
 
   if (!st)

@@ -148,7 +148,7 @@ means_something (const struct trace_filter *filter, struct word w, uint32_t *new
   if (as_id (w, &id))
     return trace_defs_request (filter->defs, id) || ++*new_ids + filter->ids_count <= IDS_MAX
            || complain (error, error_bytes, "too many numbers that are in no list",
-                        (struct word){ 0 });
+                        (struct word){});
   for (uint32_t i = 0; i < filter->count; i++)
     if (selects (w, trace_defs_at (filter->defs, i)))
       return true;
@@ -210,7 +210,7 @@ trace_filter_add (struct trace_filter *filter, const char *expression, char *err
   dr_assert (error_bytes > 0);
   if (strlen (expression) > TRACE_FILTER_BYTES_MAX)
     {
-      complain (error, error_bytes, "too long an expression", (struct word){ 0 });
+      complain (error, error_bytes, "too long an expression", (struct word){});
       return DR_INVALID;
     }
   while (next_word (&at, &w))

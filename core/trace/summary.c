@@ -258,7 +258,7 @@ json_row (const struct trace_summary *s, const struct row *row, struct trace_tex
 bool
 trace_summary_line (struct trace_summary *s, uint32_t line, bool json, struct trace_text *t)
 {
-  struct row total = { 0 };
+  struct row total = {};
   if (line == 0)
     sort (s);
   if (json)

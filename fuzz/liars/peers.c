@@ -304,7 +304,7 @@ peer_send_message (unsigned peer)
   static const uint8_t requests[] = { DESC_NULL, DESC_NULL, DESC_MINE, DESC_ITSELF, DESC_DEAD };
   static const uint8_t rights[] = { DESC_MINE_FOREIGN, DESC_RECEIVE };
   const struct export *e = choose_export (peer);
-  struct desc slots[SLOTS_MAX] = { 0 };
+  struct desc slots[SLOTS_MAX] = {};
 
   if (!e)
     return;

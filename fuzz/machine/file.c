@@ -54,7 +54,7 @@ static struct
                        .p_filesz = DATA_BYTES,
                        .p_memsz = BSS_BYTES } } };
 
-static const size_t program_bytes = offsetof (__typeof__ (program), data) + DATA_BYTES;
+static const size_t program_bytes = offsetof (typeof (program), data) + DATA_BYTES;
 
 static struct
 {

@@ -99,7 +99,7 @@ speak (mach_msg_header_t *message)
   {
     mach_msg_header_t head;
     char body[MESSAGE_BYTES_MAX];
-  } copy = { { 0 } };
+  } copy = {};
   uint32_t type;
   dr_assert (message->msgh_size <= sizeof copy);
   if (scene.user.cleared

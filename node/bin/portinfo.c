@@ -116,7 +116,7 @@ list (task_t task, int sums_only)
   mach_port_array_t names;
   mach_port_type_array_t types;
   mach_msg_type_number_t count = 0, type_count = 0;
-  unsigned sums[KINDS] = { 0 };
+  unsigned sums[KINDS] = {};
 
   kern_return_t error = IN_TIME (mach_port_names (task, &names, &count, &types, &type_count));
   if (error)

@@ -7,6 +7,7 @@
 #include "heap.h"
 
 #include <pthread.h>
+#include <stdckdint.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -39,7 +40,7 @@ struct block
 
 struct slab
 {
-  _Alignas (max_align_t) struct slab *next;
+  alignas (max_align_t) struct slab *next;
   struct slab **link; /* null: the slab has no hole */
   struct block *holes;
   size_t block_bytes; /* with the header */
@@ -288,7 +289,7 @@ void *
 heap_calloc (size_t count, size_t bytes)
 {
   size_t total;
-  void *memory = __builtin_mul_overflow (count, bytes, &total) ? NULL : heap_malloc (total);
+  void *memory = ckd_mul (&total, count, bytes) ? NULL : heap_malloc (total);
   return memory ? memset (memory, 0, total) : NULL;
 }
 

@@ -67,7 +67,7 @@ end_received (struct operation *operation, struct reply *reply)
 static kern_return_t
 nothing_received (struct operation *operation, struct reply *reply)
 {
-  begin_received (operation, reply, (struct place){ 0 });
+  begin_received (operation, reply, (struct place){});
   reply_inline (reply, 0);
   end_received (operation, reply);
   return KERN_SUCCESS;
@@ -100,7 +100,7 @@ try_stream_receive (struct socket *socket, struct operation *operation, struct r
       return HURD_ENOTCONN;
     }
   size_t amount = smaller (smaller (operation->amount, socket->input.bytes), socket_read_bytes_max);
-  begin_received (operation, reply, (struct place){ 0 });
+  begin_received (operation, reply, (struct place){});
   kern_return_t error = put_data (socket, operation, reply, amount);
   if (error)
     return error;
@@ -153,7 +153,7 @@ receive_records (struct socket *socket, struct operation *operation, struct repl
          && length + sizeof record + packet->pbuf->tot_len <= UDP_RECORDS_BYTES;
        count++)
     length += sizeof record + packet->pbuf->tot_len;
-  begin_received (operation, reply, (struct place){ 0 });
+  begin_received (operation, reply, (struct place){});
   char *at = put_room (operation, reply, length);
   if (!at)
     return HURD_ENOMEM;

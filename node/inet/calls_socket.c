@@ -15,7 +15,7 @@ struct hurd_sockaddr_in
   uint32_t ip;
   uint8_t zero[8];
 };
-_Static_assert (sizeof (struct hurd_sockaddr_in) == 16, "struct sockaddr_in");
+static_assert (sizeof (struct hurd_sockaddr_in) == 16, "struct sockaddr_in");
 
 enum { family_unspecified = 0 };
 
@@ -169,7 +169,7 @@ call_create_address (struct call *call)
   struct request_data data = request_data (&call->request);
   if (!request_end (&call->request))
     return MIG_BAD_ARGUMENTS;
-  struct place place = { 0 };
+  struct place place = {};
   if (family == HURD_AF_INET)
     {
       struct hurd_sockaddr_in address;
@@ -279,7 +279,7 @@ call_setopt (struct call *call)
 static kern_return_t
 call_send (struct call *call)
 {
-  struct place place = { 0 };
+  struct place place = {};
   bool has_place = take_place (call, &place);
   int flags = request_int (&call->request);
   struct request_data data = request_data (&call->request);

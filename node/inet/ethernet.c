@@ -48,8 +48,8 @@ output (struct netif *netif, struct pbuf *packet, const ip4_addr_t *to)
   return etharp_output (netif, packet, to);
 }
 
-_Static_assert ((nic_frame_bytes_max - SIZEOF_ETH_HDR - IP_HLEN) % 8 == 0,
-                "lwIP would mark two fragments of some datagrams as the last");
+static_assert ((nic_frame_bytes_max - SIZEOF_ETH_HDR - IP_HLEN) % 8 == 0,
+               "lwIP would mark two fragments of some datagrams as the last");
 
 static err_t
 set_up_netif (struct netif *netif)

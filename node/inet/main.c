@@ -249,7 +249,7 @@ serve (struct server *server)
     }
 }
 
-static void __attribute__ ((noreturn))
+[[noreturn]] static void
 run (struct server *server)
 {
   for (bool idle = false;;)

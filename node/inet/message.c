@@ -109,7 +109,7 @@ request_data (struct request *request)
   if (!type || type->msgt_size != 8 || MACH_MSG_TYPE_PORT_ANY (type->msgt_name))
     {
       request->bad = true;
-      return (struct request_data){ 0 };
+      return (struct request_data){};
     }
   if (type->msgt_inline || !type->msgt_number)
     return (struct request_data){ .bytes = body, .length = type->msgt_number };

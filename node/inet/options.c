@@ -57,8 +57,8 @@ put_time (void *value, size_t *length, uint64_t ms)
   return KERN_SUCCESS;
 }
 
-_Static_assert (HURD_INTERFACES_MAX * sizeof (struct hurd_interface) <= option_value_bytes_max,
-                "all interfaces fit into one value");
+static_assert (HURD_INTERFACES_MAX * sizeof (struct hurd_interface) <= option_value_bytes_max,
+               "all interfaces fit into one value");
 
 static kern_return_t
 put_interfaces (char *value, size_t *length)

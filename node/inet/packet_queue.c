@@ -105,5 +105,5 @@ packet_queue_clear (struct packet_queue *queue)
   while (queue->count)
     packet_queue_drop_first (queue);
   free (queue->ring);
-  *queue = (struct packet_queue){ 0 };
+  *queue = (struct packet_queue){};
 }

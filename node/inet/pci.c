@@ -61,7 +61,7 @@ write_config (const struct pci_card *card, unsigned reg, uint32_t value)
 static bool
 scan_bus0 (uint32_t wanted, struct pci_card *card)
 {
-  *card = (struct pci_card){ 0 };
+  *card = (struct pci_card){};
   for (card->slot = 0; card->slot < slots_per_bus; card->slot++)
     for (card->function = 0; card->function < functions_per_slot; card->function++)
       if (read_config (card, register_ids) == wanted)
@@ -86,7 +86,7 @@ has_ports_near (const struct pci_card *card, uint16_t base)
 static bool
 ports_are_free (uint16_t base)
 {
-  struct pci_card card = { 0 };
+  struct pci_card card = {};
   for (card.slot = 0; card.slot < slots_per_bus; card.slot++)
     for (card.function = 0; card.function < functions_per_slot; card.function++)
       if ((uint16_t)read_config (&card, register_ids) != 0xffff && has_ports_near (&card, base))

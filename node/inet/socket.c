@@ -7,9 +7,9 @@
 #include <lwip/priv/tcp_priv.h>
 
 /* No user can empty a pool while sockets are left.  datagram_prepare takes one raw socket.  */
-_Static_assert (MEMP_NUM_UDP_PCB >= sockets_max && MEMP_NUM_RAW_PCB > sockets_max
-                    && MEMP_NUM_TCP_PCB_LISTEN >= sockets_max && MEMP_NUM_TCP_PCB > sockets_max,
-                "lwIP's pools have room for all sockets");
+static_assert (MEMP_NUM_UDP_PCB >= sockets_max && MEMP_NUM_RAW_PCB > sockets_max
+                   && MEMP_NUM_TCP_PCB_LISTEN >= sockets_max && MEMP_NUM_TCP_PCB > sockets_max,
+               "lwIP's pools have room for all sockets");
 
 static struct
 {

@@ -71,6 +71,6 @@ struct virtio_net_header
   uint8_t flags, segmentation;
   uint16_t header_length, segment_size, checksum_start, checksum_offset;
 };
-_Static_assert (sizeof (struct virtio_net_header) == 10, "the header without mergeable buffers");
+static_assert (sizeof (struct virtio_net_header) == 10, "the header without mergeable buffers");
 
 #endif

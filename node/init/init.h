@@ -17,7 +17,7 @@
 /* ---- report.c: prints one line, which begins with `init: ', on the kernel's console.  */
 void report (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
 /* Prints the reason, waits a moment so that it can be read, and reboots.  */
-void fail (const char *format, ...) __attribute__ ((format (printf, 1, 2), noreturn));
+[[noreturn]] void fail (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
 
 /* ---- ramdisk.c: the ramdisks, from which programs are read before there is a file server.  */
 /* Reads the whole ramdisk NAME. ARCHIVE->bytes is new memory, which the caller frees.  */
@@ -174,6 +174,6 @@ extern char *const session_environment[]; /* of the first shell and of translato
    not work.  */
 void become_process (void);
 /* Runs /etc/rc, and then one shell after the other on the console.  */
-void run_sessions (void) __attribute__ ((noreturn));
+[[noreturn]] void run_sessions (void);
 
 #endif

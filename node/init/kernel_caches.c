@@ -38,7 +38,7 @@ read_caches (void)
   static cache_info_t room[CACHES_MAX];
   cache_info_t *caches = room;
   mach_msg_type_number_t count = CACHES_MAX;
-  struct cache_use use = { 0 };
+  struct cache_use use = {};
 
   if (host_slab_info (boot.host_priv, &caches, &count))
     return use;
@@ -86,7 +86,7 @@ watch (void *argument)
   for (unsigned looks = PAUSE_LOOKS;; usleep (LOOK_US))
     {
       struct cache_use use
-          = is_worth_reading (memory_bytes) ? read_caches () : (struct cache_use){ 0 };
+          = is_worth_reading (memory_bytes) ? read_caches () : (struct cache_use){};
 
       table_bytes = use.table_bytes;
       if (looks < PAUSE_LOOKS)

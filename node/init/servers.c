@@ -289,7 +289,7 @@ control_root (mach_port_t control)
   retry_type retry;
   string_t name = "";
   mach_port_t root = MACH_PORT_NULL;
-  uid_t none[1] = { 0 };
+  uid_t none[1] = {};
   kern_return_t error = fsys_getroot (control, MACH_PORT_NULL, MACH_MSG_TYPE_COPY_SEND, none, 1,
                                       none, 1, HURD_O_READ | HURD_O_EXEC, &retry, name, &root);
   if (error || !MACH_PORT_VALID (root))

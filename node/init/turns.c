@@ -49,7 +49,7 @@ turns_prepare (struct turns *turns)
 {
   pthread_t thread;
 
-  *turns = (struct turns){ 0 };
+  *turns = (struct turns){};
   if (pthread_create (&thread, NULL, probe, turns))
     report ("cannot watch for starving programs");
 }
@@ -58,7 +58,7 @@ turns_prepare (struct turns *turns)
 static long
 tick_ns (void)
 {
-  time_value64_t now = { 0 };
+  time_value64_t now = {};
 
   host_get_uptime64 (boot.host_priv, &now);
   return now.seconds * NS_PER_SECOND + now.nanoseconds;

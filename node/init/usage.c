@@ -28,7 +28,7 @@ usage_resident_bytes (mach_port_t task)
 static struct task_events_info
 events_of (mach_port_t task)
 {
-  struct task_events_info events = { 0 };
+  struct task_events_info events = {};
   mach_msg_type_number_t count = TASK_EVENTS_INFO_COUNT;
 
   task_info (task, TASK_EVENTS_INFO, (task_info_t)&events, &count);

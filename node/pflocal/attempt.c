@@ -227,7 +227,7 @@ outgoing_free (char *memory, size_t bytes)
 static const char *
 outgoing_control (const struct cargo *cargo)
 {
-  static _Alignas (PFLOCAL_CONTROL_BYTES_MAX) char page[PFLOCAL_CONTROL_BYTES_MAX];
+  static alignas (PFLOCAL_CONTROL_BYTES_MAX) char page[PFLOCAL_CONTROL_BYTES_MAX];
   if (cargo->control_bytes <= STUB_INLINE_BYTES)
     return cargo->control;
   memset (page, 0, sizeof (page));
@@ -308,7 +308,7 @@ static error_t
 attempt_receive (struct parked *request)
 {
   struct channel *in = request->socket->in;
-  struct cargo cargo = { 0 };
+  struct cargo cargo = {};
   size_t room, given;
   bool cut, peek = request->flags & HURD_MSG_PEEK;
   if (!in)

@@ -437,7 +437,7 @@ S_socket_send (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_t
 {
   struct user *user = user_of (port);
   struct address *address = address_of (to);
-  struct cargo cargo = { 0 };
+  struct cargo cargo = {};
   error_t error = check_socket (user);
   if (error)
     return error;

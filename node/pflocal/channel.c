@@ -139,7 +139,7 @@ write_whole (struct channel *channel, const char *data, size_t bytes, struct car
   if (cargo)
     {
       segment->cargo = *cargo;
-      *cargo = (struct cargo){ 0 };
+      *cargo = (struct cargo){};
     }
   return 0;
 }
@@ -239,7 +239,7 @@ take_cargo (struct channel *channel, struct segment *segment, struct cargo *carg
     *cargo = segment->cargo;
   else
     channel->drop_cargo (&segment->cargo);
-  segment->cargo = (struct cargo){ 0 };
+  segment->cargo = (struct cargo){};
 }
 
 /* Copies bytes of SEGMENT to TO, at most ROOM.  Returns how many.  */
@@ -301,7 +301,7 @@ channel_read (struct channel *channel, char *to, size_t room, bool peek, struct 
   *given = 0;
   *cut = false;
   if (cargo)
-    *cargo = (struct cargo){ 0 };
+    *cargo = (struct cargo){};
   if (!channel->first)
     {
       int error = channel->reset ? ECONNRESET : channel_is_ready_to_read (channel) ? 0 : EAGAIN;

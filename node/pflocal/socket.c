@@ -21,7 +21,7 @@ cargo_drop (struct cargo *cargo)
   free (cargo->control);
   if (cargo->sender)
     address_drop (cargo->sender);
-  *cargo = (struct cargo){ 0 };
+  *cargo = (struct cargo){};
 }
 
 /* Each name that a program binds costs memory until its file is removed.  */

@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-_Noreturn void xexit (int status); /* from binutils; removes the unfinished member */
+[[noreturn]] void xexit (int status); /* from binutils; removes the unfinished member */
 
 int __real_close (int fd);
 int __wrap_close (int fd);

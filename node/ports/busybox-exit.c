@@ -32,8 +32,8 @@ int __real_spawn_and_wait (char **arguments);
 int __wrap_spawn_and_wait (char **arguments);
 void __real_bb_verror_msg (const char *format, va_list arguments, const char *reason);
 void __wrap_bb_verror_msg (const char *format, va_list arguments, const char *reason);
-_Noreturn void __real_exit (int status);
-_Noreturn void __wrap_exit (int status);
+[[noreturn]] void __real_exit (int status);
+[[noreturn]] void __wrap_exit (int status);
 
 static int write_error; /* the errno of the first write that has failed */
 static int outputs_end; /* the highest descriptor that was written, plus 1 */

@@ -30,7 +30,7 @@ int __wrap_stat (const char *path, struct stat *status);
 
 static int read_error; /* the errno of the last read that has lost input */
 
-static _Noreturn void
+[[noreturn]] static void
 die (const char *text)
 {
   xfunc_error_retval = STATUS_TROUBLE;

@@ -13,8 +13,8 @@ extern const char *applet_name;
 extern unsigned option_mask32;
 extern unsigned char xfunc_error_retval;
 extern void (*die_func) (void);
-_Noreturn void xfunc_die (void);
-_Noreturn void bb_simple_perror_msg_and_die (const char *text);
+[[noreturn]] void xfunc_die (void);
+[[noreturn]] void bb_simple_perror_msg_and_die (const char *text);
 
 int __real_open (const char *path, int flags, ...);
 

@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "files.h"
 #include "prototypes.h"
+#include <stdckdint.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
@@ -40,7 +41,7 @@ sys_fallocate (int fd, int mode, long offset, long length)
     return -ESPIPE;
   if (!S_ISREG (status.st_mode))
     return -ENODEV;
-  if (__builtin_add_overflow (offset, length, &end))
+  if (ckd_add (&end, offset, length))
     return -EFBIG;
   if (!has_room (fd, end - status.st_size)
       || !has_room (fd, length - status.st_blocks * BLOCK_BYTES))

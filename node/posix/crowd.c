@@ -46,7 +46,7 @@ static struct census
 take_census (void)
 {
   static vm_size_t memory_bytes;
-  struct processor_set_basic_info set = { 0 };
+  struct processor_set_basic_info set = {};
   mach_msg_type_number_t count = PROCESSOR_SET_BASIC_INFO_COUNT;
   mach_port_t host = mach_host_self (), name = MACH_PORT_NULL, same_host = MACH_PORT_NULL;
 

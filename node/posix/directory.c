@@ -128,7 +128,7 @@ move_end (struct listing_end *end, int index, const char *data, size_t size, int
 static struct listing_end
 find_end (mach_port_t directory, data_t data, mach_msg_type_number_t size, int count)
 {
-  struct listing_end end = { 0 };
+  struct listing_end end = {};
   int next = move_end (&end, 0, data, size, count);
 
   for (int i = 0; i < END_REQUESTS_MAX; i++)
@@ -144,7 +144,7 @@ find_end (mach_port_t directory, data_t data, mach_msg_type_number_t size, int c
       if (count == 0)
         return end;
     }
-  return (struct listing_end){ 0 };
+  return (struct listing_end){};
 }
 
 /* Returns the bytes in BUFFER, or an error.  ALL_EMPTY: the answer had only empty entries.  */

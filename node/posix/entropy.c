@@ -34,7 +34,7 @@ mix (const void *data, size_t size)
 {
   for (size_t done = 0; done < size; done += sizeof pool.key)
     {
-      unsigned char part[sizeof pool.key] = { 0 };
+      unsigned char part[sizeof pool.key] = {};
       uint32_t words[KEY_WORDS], block[WORDS];
       size_t n = size - done < sizeof part ? size - done : sizeof part;
       memcpy (part, (const char *)data + done, n);
@@ -80,7 +80,7 @@ mix_circumstances (void)
     time_value64_t time;
     const void *stack;
     mach_port_t host, reply;
-  } here = { 0 };
+  } here = {};
   mach_port_t host = mach_host_self ();
   here.tsc = __rdtsc ();
   here.host = host;

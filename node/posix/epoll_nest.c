@@ -142,7 +142,7 @@ epoll_nest_wait (struct waited *waited, struct pollfd *fds, unsigned count, long
     {
       for (unsigned i = 0; i < count; i++)
         {
-          nest->places[i] = (struct place){ 0 };
+          nest->places[i] = (struct place){};
           nest->waited[i] = waited[i];
           nest->fds[i] = fds[i];
         }

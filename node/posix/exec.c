@@ -261,7 +261,7 @@ call_server (const struct seat *seat, mach_port_t file, const char *path, struct
 {
   mach_port_t bootstrap = MACH_PORT_NULL;
   struct posix_thread *self = posix_self ();
-  int ints[CARRIED_INT_MAX + sizeof (struct hurd_file_version) / sizeof (int)] = { 0 };
+  int ints[CARRIED_INT_MAX + sizeof (struct hurd_file_version) / sizeof (int)] = {};
   mach_port_t lock_owner
       = fd_may_have_locked (INODE_UNKNOWN) ? record_locks_owner () : MACH_PORT_NULL;
   mach_port_t ports[HURD_INIT_PORT_FILE + 1]
@@ -439,7 +439,7 @@ run (int dirfd, const char *path, struct strings *arguments, struct strings *env
 long
 sys_execve (const char *path, char *const *argv, char *const *envp)
 {
-  struct strings arguments = { 0 }, environment = { 0 };
+  struct strings arguments = {}, environment = {};
   int error = HURD_ENOMEM;
 
   if (allocate (&arguments) && allocate (&environment))

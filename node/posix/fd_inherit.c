@@ -136,7 +136,7 @@ fd_table_for_exec (unsigned *count, bool refers)
 struct fd_bits
 fd_naming_only (void)
 {
-  struct fd_bits fds = { 0 };
+  struct fd_bits fds = {};
 
   posix_lock (&fd_table.lock);
   for (int fd = 0; fd < fd_table.fds_end; fd++)

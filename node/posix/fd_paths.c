@@ -9,7 +9,7 @@
 #include <string.h>
 
 enum { NAME_BYTES = 5, ENTRY_BYTES = offsetof (struct dirent, d_name) + NAME_BYTES };
-_Static_assert (FD_MAX <= 10000 && ENTRY_BYTES % 8 == 0, "each entry fits and is aligned");
+static_assert (FD_MAX <= 10000 && ENTRY_BYTES % 8 == 0, "each entry fits and is aligned");
 
 static bool
 is_fd_folder (int fd)

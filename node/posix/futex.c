@@ -504,7 +504,7 @@ sys_futex (volatile int *address, int op, int value, const struct timespec *time
         return -EFAULT;
       if (*address != third)
         return -EAGAIN;
-      /* Falls through.  */
+      [[fallthrough]];
     case REQUEUE:
       /* Instead of moving the waiters to the second word, wake them: they will wait for it
          themselves.  */

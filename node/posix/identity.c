@@ -73,7 +73,7 @@ sys_sethostname (const char *name, size_t size)
 static void
 get_loads (unsigned long loads[3])
 {
-  struct host_load_info info = { 0 };
+  struct host_load_info info = {};
   mach_msg_type_number_t count = HOST_LOAD_INFO_COUNT;
   mach_port_t host = mach_host_self ();
 

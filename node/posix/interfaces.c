@@ -55,7 +55,7 @@ list (const struct interfaces *interfaces, struct ifconf *to)
 
   for (; count < interfaces->count && (!to->ifc_req || count < room); count++)
     {
-      struct ifreq entry = { 0 };
+      struct ifreq entry = {};
 
       put_name (&entry, &interfaces->all[count]);
       put_address (&entry, interfaces->all[count].address);

@@ -125,7 +125,7 @@ static long
 add_zeroes (struct open_port *file, mach_port_t port, long end)
 {
   static const char zeroes[ZEROES_BYTES];
-  io_statbuf_t status = { 0 };
+  io_statbuf_t status = {};
   long result = posix_error (PERSISTENT (io_stat (port, &status)));
 
   for (long at = status.st_size; result >= 0 && at < end; at += result)

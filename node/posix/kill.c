@@ -124,13 +124,13 @@ give_stamp (siginfo_t *info)
 static long
 send_to_group (int group, bool to_all, const siginfo_t *info, int session)
 {
-  struct members known = { 0 };
+  struct members known = {};
   int result = HURD_ESRCH;
   bool has_grown = true, me = false;
 
   for (int round = 0; has_grown && round < (info->si_signo ? GROUP_ROUNDS_MAX : 1); round++)
     {
-      struct members now = { 0 };
+      struct members now = {};
       int error = to_all ? proc_getallpids (posix_process.proc, &now.pids, &now.count)
                          : proc_getpgrppids (posix_process.proc, group, &now.pids, &now.count);
 

@@ -21,7 +21,7 @@ do_poll (struct open_port *first, struct pollfd *fds, int *edges, unsigned long 
          long timeout_ns, int unasked)
 {
   vm_address_t memory = 0;
-  struct waited few[16] = { { 0 } }, *waited = few;
+  struct waited few[16] = {}, *waited = few;
   bool has_epoll = false;
 
   if (count > FD_MAX)

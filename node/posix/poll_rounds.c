@@ -352,7 +352,7 @@ catch_up (const struct round *round, int domain)
       }
   if (!last.open_port)
     return;
-  ask_directly (&last, &(struct pollfd){ 0 }, 1);
+  ask_directly (&last, &(struct pollfd){}, 1);
   receive_arrived (round);
   for (unsigned i = 0; i < round->count; i++)
     {
@@ -562,7 +562,7 @@ bool
 poll_has_edges (struct open_port *open_port)
 {
   struct waited waited = { .open_port = open_port, .types = HURD_SELECT_EDGE };
-  struct pollfd found = { 0 };
+  struct pollfd found = {};
 
   if (!open_port->has_edges)
     ask_directly (&waited, &found, 1);

@@ -61,7 +61,7 @@ write_cpuinfo (struct text *text)
     unsigned bit;
   } features[] = { { "ssse3", bit_SSSE3 },   { "cx16", bit_CMPXCHG16B }, { "sse4_1", bit_SSE4_1 },
                    { "sse4_2", bit_SSE4_2 }, { "popcnt", bit_POPCNT },   { "aes", bit_AES } };
-  unsigned name[12] = { 0 }, a = 0, b, c = 0, d, vendor[3] = { 0 };
+  unsigned name[12] = {}, a = 0, b, c = 0, d, vendor[3] = {};
 
   __get_cpuid (0, &a, &vendor[0], &vendor[2], &vendor[1]);
   for (unsigned i = 0; i < 3; i++)
@@ -174,7 +174,7 @@ write_maps (struct text *text)
 static struct task_basic_info
 memory_in_use (void)
 {
-  struct task_basic_info info = { 0 };
+  struct task_basic_info info = {};
   mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
 
   task_info (mach_task_self (), TASK_BASIC_INFO, (task_info_t)&info, &count);
@@ -235,7 +235,7 @@ state_of_threads (mach_port_t task)
   int state = count > 0 ? 'S' : 'R';
   for (unsigned i = 0; i < count; i++)
     {
-      struct thread_basic_info info = { 0 };
+      struct thread_basic_info info = {};
       mach_msg_type_number_t size = THREAD_BASIC_INFO_COUNT;
 
       if (state == 'S'
@@ -271,7 +271,7 @@ ask_task (int pid, struct task_basic_info *info)
 static bool
 write_stat (struct text *text, int pid)
 {
-  struct task_basic_info info = { 0 };
+  struct task_basic_info info = {};
   char program[HURD_NAME_SIZE];
   int state, parent, group, session;
   loff_t user, system;
@@ -434,7 +434,7 @@ int
 proc_file_make (const char *path, mach_port_t *file)
 {
   void (*write) (struct text *) = NULL;
-  struct text text = { 0 };
+  struct text text = {};
   vm_address_t memory = 0;
   int pid, error;
   const char *name = name_of_process (path, &pid);

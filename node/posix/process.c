@@ -302,7 +302,7 @@ time_of_child (const rusage_t *usage)
 static int
 wait_for_one (int pid, int options, int *status, int *child, struct rusage *usage)
 {
-  rusage_t told = { 0 };
+  rusage_t told = {};
   int code, error;
 
   if (!posix_process.proc)

@@ -60,17 +60,17 @@ int vfork_exec_ends (mach_port_t usual, int error);
 void process_end_as_lost (void);
 
 /* Ends this task, and tells nobody.  */
-_Noreturn void process_end_task (void);
+[[noreturn]] void process_end_task (void);
 
 /* The same after an exec.  The process server has begun to end this task.  A task with several
    threads waits a moment for that.  */
-_Noreturn void process_end_executed_task (void);
+[[noreturn]] void process_end_executed_task (void);
 
 /* Returns to the parent: the child has executed a program.  */
-void vfork_executed (void) __attribute__ ((noreturn));
+[[noreturn]] void vfork_executed (void);
 /* Ends the child and returns to the parent.  SIGNAL is the signal that ends the child, or 0.  Then
    STATUS is the exit status.  */
-void vfork_exit (int status, int signal) __attribute__ ((noreturn));
+[[noreturn]] void vfork_exit (int status, int signal);
 /* Drops the parent's state in a fork's child, if a child of vfork has forked.  */
 void vfork_after_fork (void);
 

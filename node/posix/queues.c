@@ -347,7 +347,7 @@ send_message (struct open_port *open_port, const char *data, size_t size, unsign
   struct queue *queue = open_port->queue;
   struct queue_file *file = queue->file;
   struct kernel_sigevent event;
-  struct common_wait wait = { 0 };
+  struct common_wait wait = {};
   int pid = 0, seen;
   long error;
 
@@ -401,7 +401,7 @@ receive_message (struct queue *queue, char *data, size_t size, unsigned *priorit
                  const struct timespec *until)
 {
   struct queue_file *file = queue->file;
-  struct common_wait wait = { 0 };
+  struct common_wait wait = {};
   long result = 0;
   int seen;
 

@@ -29,7 +29,7 @@ regions_allow_fork (void)
   unsigned long room = REGIONS_FEW + memory.free_count * POSIX_PAGE_SIZE / 2 / REGION_BYTES;
   if (bound <= room)
     return true;
-  for (struct region at = { 0 }; region_from (at.end, &at);)
+  for (struct region at = {}; region_from (at.end, &at);)
     if (++count > room)
       return false;
   /* The bound stays if another thread has changed it meanwhile.  */

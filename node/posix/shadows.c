@@ -130,7 +130,7 @@ shorten_chain (const vm_region_info_t *region, mach_port_t object)
 static unsigned long
 copied_pages (void)
 {
-  struct task_events_info events = { 0 };
+  struct task_events_info events = {};
   mach_msg_type_number_t count = TASK_EVENTS_INFO_COUNT;
 
   task_info (mach_task_self (), TASK_EVENTS_INFO, (task_info_t)&events, &count);

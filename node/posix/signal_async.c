@@ -98,8 +98,8 @@ __asm__ (".text\n"
          "	mov 112(%rdi), %rcx\n	mov 120(%rdi), %rax\n	mov 64(%rdi), %rdi\n"
          "	iretq\n");
 #define LIES_AT(name, place) \
-  _Static_assert (offsetof (struct i386_thread_state, name) == (place), "posix_signal_entry")
-_Static_assert (sizeof (struct i386_thread_state) == 21 * 8, "posix_signal_entry");
+  static_assert (offsetof (struct i386_thread_state, name) == (place), "posix_signal_entry")
+static_assert (sizeof (struct i386_thread_state) == 21 * 8, "posix_signal_entry");
 LIES_AT (r8, 0);
 LIES_AT (r15, 56);
 LIES_AT (rdi, 64);
@@ -264,7 +264,7 @@ static void
 rehearse (void)
 {
   static bool is_done;
-  struct posix_thread idle = { 0 };
+  struct posix_thread idle = {};
 
   if (__atomic_load_n (&is_done, __ATOMIC_ACQUIRE)
       || thread_create (mach_task_self (), &idle.thread) != KERN_SUCCESS)

@@ -7,6 +7,7 @@
 #include "resources.h"
 #include "signals.h"
 #include <limits.h>
+#include <stdckdint.h>
 #include <string.h>
 
 enum {
@@ -174,7 +175,7 @@ signal_pending_overrun (int timer, int count)
   for (struct pending *at = first; at; at = at->next)
     if (at->info.si_code == SI_TIMER && at->info.si_timerid == timer)
       {
-        if (__builtin_add_overflow (at->info.si_overrun, count, &at->info.si_overrun))
+        if (ckd_add (&at->info.si_overrun, at->info.si_overrun, count))
           at->info.si_overrun = INT_MAX;
         return true;
       }

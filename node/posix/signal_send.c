@@ -205,7 +205,7 @@ signal_send (int pid, const siginfo_t *info, int session)
 {
   mach_port_t task, before = MACH_PORT_NULL;
   int error = 0, waits = 0;
-  struct tries tries = { 0 };
+  struct tries tries = {};
 
   if (!signal_is_allowed (session, pid))
     return HURD_EPERM;

@@ -354,7 +354,7 @@ kern_return_t
 posix_S_exception_raise (mach_port_t port, mach_port_t thread, mach_port_t task,
                          integer_t exception, integer_t code, long subcode)
 {
-  struct i386_thread_state state = { 0 };
+  struct i386_thread_state state = {};
   mach_msg_type_number_t count = i386_THREAD_STATE_COUNT;
 
   if (task != mach_task_self ())

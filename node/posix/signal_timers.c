@@ -47,7 +47,7 @@ static volatile bool is_ringing; /* a timer has expired, and its signal is not p
 static long
 now_ns (int clock)
 {
-  struct timespec now = { 0 };
+  struct timespec now = {};
 
   if (clock == CLOCK_OF_USER_TIME)
     return usage_of_self ().user_us * 1000;
@@ -147,7 +147,7 @@ shared_now_ns (const struct timer *timer, long readings[2])
 void
 signal_timers_ring (void)
 {
-  long readings[2] = { 0 };
+  long readings[2] = {};
 
   if (signal_state.execs)
     return;

@@ -112,7 +112,7 @@ struct posix_thread *signal_thread_of_port (mach_port_t thread);
    process is no such child.  */
 int signal_ending_vforked (void);
 /* Ends the process as if killed by SIGNAL.  */
-void signal_die (int signal) __attribute__ ((noreturn));
+[[noreturn]] void signal_die (int signal);
 /* Stop and continue all threads but the caller, which is the signal thread.  STAMP is that of
    SIGCONT, or 0.  */
 void signal_stop_process (int signal);

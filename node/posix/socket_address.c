@@ -328,7 +328,7 @@ copy_name (mach_port_t socket, mach_port_t stand_in, bool *has_name)
 static int
 copy_time_limit (mach_port_t socket, mach_port_t stand_in, int option)
 {
-  struct hurd_timeval limit = { 0 };
+  struct hurd_timeval limit = {};
   int error = socket_get_option (socket, option, &limit, &(size_t){ sizeof limit });
 
   if (error || (limit.seconds == 0 && limit.microseconds == 0))

@@ -97,7 +97,7 @@ send_to_far_peer (mach_port_t socket, int flags, const void *data, size_t size,
 int
 socket_write_elsewhere (mach_port_t socket, const void *data, size_t size, vm_size_t *amount)
 {
-  return send_to_far_peer (socket, 0, data, size, &(struct socket_rights){ 0 }, amount);
+  return send_to_far_peer (socket, 0, data, size, &(struct socket_rights){}, amount);
 }
 
 /* Returns the SOCK_* of PORT, or 0 if PORT is no socket.  */
@@ -158,7 +158,7 @@ static long
 send_data (struct open_port *socket, const char *data, size_t size, int flags,
            const struct sockaddr *name, socklen_t name_size, struct socket_rights *rights)
 {
-  struct socket_rights none = { 0 };
+  struct socket_rights none = {};
   long sent, more;
 
   if (name_size == 0)
@@ -286,7 +286,7 @@ sys_sendto (int fd, const void *data, size_t size, int flags, const struct socka
             socklen_t name_size)
 {
   struct open_port *socket = fd_get (fd);
-  struct socket_rights none = { 0 };
+  struct socket_rights none = {};
   long result;
 
   if (!socket)
@@ -301,7 +301,7 @@ sys_recvfrom (int fd, void *buffer, size_t size, int flags, struct sockaddr *nam
               socklen_t *name_size)
 {
   struct open_port *socket = fd_get (fd);
-  struct socket_rights rights = { 0 };
+  struct socket_rights rights = {};
   long result;
   int segment;
 
@@ -441,7 +441,7 @@ sys_recvmsg (int fd, struct msghdr *message, int flags)
 {
   struct open_port *socket;
   long size = total_size (message, true), result;
-  struct socket_rights rights = { 0 };
+  struct socket_rights rights = {};
   void *buffer;
   int segment = 0, asked = flags;
   size_t room = message->msg_control ? message->msg_controllen : 0;

@@ -182,7 +182,7 @@ socket_has_time_limit (int fd, int option)
 {
   struct posix_thread *self = posix_self ();
   const unsigned before_ms = self->request_limit_ms;
-  struct timeval limit = { 0 };
+  struct timeval limit = {};
   socklen_t size = sizeof limit;
 
   self->request_limit_ms = posix_grace_ms (self); /* handlers wait meanwhile */

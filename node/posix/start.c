@@ -151,7 +151,7 @@ exec_vector (mach_port_t bootstrap)
   if (error)
     {
       argv_size = envp_size = 0;
-      *s = (struct posix_startup){ 0 };
+      *s = (struct posix_startup){};
     }
   /* The task's bootstrap port becomes the one that the program's parent passed.  A translator sends
      its fsys_startup there.  */

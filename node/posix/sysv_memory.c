@@ -208,7 +208,7 @@ sys_shmat (int id, const void *wanted, int flags)
   result = place ? map_segment (object, (unsigned long)wanted, flags) : -EMFILE;
   if (result > 0)
     {
-      struct range_source source = { 0 };
+      struct range_source source = {};
       unsigned long end = result + POSIX_PAGE_SIZE;
 
       shared_source (result, &end, &source);
@@ -318,7 +318,7 @@ write_limits (int command, void *buffer)
                             .shmmni = SYSV_OBJECTS_MAX,
                             .shmseg = SYSV_USED_MAX,
                             .shmall = SYSV_SEGMENT_BYTES_MAX / POSIX_PAGE_SIZE };
-  struct shm_info use = { 0 };
+  struct shm_info use = {};
   long last = sysv_last_index (SYSV_SEGMENT, &use.used_ids);
   bool is_use = command == SHM_INFO;
 

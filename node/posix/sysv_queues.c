@@ -223,7 +223,7 @@ long
 sys_msgsnd (int id, const long *message, size_t bytes, int flags)
 {
   struct sysv_object *object;
-  struct common_wait wait = { 0 };
+  struct common_wait wait = {};
   long result;
 
   if (bytes > SYSV_MESSAGE_BYTES || *message < 1)
@@ -255,7 +255,7 @@ long
 sys_msgrcv (int id, long *message, size_t size, long type, int flags)
 {
   struct sysv_object *object;
-  struct common_wait wait = { 0 };
+  struct common_wait wait = {};
   long result;
 
   if ((long)size < 0 || (flags & MSG_COPY && (flags & MSG_EXCEPT || !(flags & IPC_NOWAIT))))

@@ -132,7 +132,7 @@ add_undo (struct state *state, int pid, int number, int value)
     return -ENOSPC;
   if (value < -SYSV_VALUE_MAX || value > SYSV_VALUE_MAX)
     return -ERANGE;
-  *place = value ? (struct undo){ pid, number, value } : (struct undo){ 0 };
+  *place = value ? (struct undo){ pid, number, value } : (struct undo){};
   return 0;
 }
 
@@ -174,7 +174,7 @@ apply_undos (struct state *state, size_t count, int pid)
 
       if (undo.pid != pid)
         continue;
-      state->undos[i] = (struct undo){ 0 };
+      state->undos[i] = (struct undo){};
       if (undo.number >= count)
         continue; /* a program has written to the file */
       struct semaphore *semaphore = &state->semaphores[undo.number];
@@ -305,7 +305,7 @@ static long
 operate_until (struct sysv_object *object, const struct sembuf *operations, size_t count,
                long until_ns)
 {
-  struct common_wait wait = { 0 };
+  struct common_wait wait = {};
   bool awaits_zero = false;
   unsigned zeroes = 0; /* of the first operation's semaphore, when the wait began */
   int seen = 0;
@@ -421,7 +421,7 @@ set_values (struct sysv_object *object, int first, int count, const unsigned sho
     }
   for (int i = 0; i < SYSV_UNDOS_MAX; i++)
     if (state->undos[i].number >= first && state->undos[i].number < first + count)
-      state->undos[i] = (struct undo){ 0 };
+      state->undos[i] = (struct undo){};
   if (!use_state (object))
     return COMMON_LOCK_LOST;
   object->file->changed_s = posix_realtime_ns () / NS_PER_SECOND;

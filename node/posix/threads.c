@@ -18,8 +18,8 @@
 #include "signals.h"
 #include "pthread_impl.h"
 
-_Static_assert (sizeof (struct posix_thread) <= POSIX_AREA_WORDS * sizeof (long),
-                "posix_thread outgrew its room");
+static_assert (sizeof (struct posix_thread) <= POSIX_AREA_WORDS * sizeof (long),
+               "posix_thread outgrew its room");
 
 enum {
   INITIAL_FLAGS = 0x200, /* interrupts are enabled */
@@ -365,7 +365,7 @@ struct exit_block
   char stack[] __attribute__ ((aligned (16)));
 };
 
-static void __attribute__ ((noreturn))
+[[noreturn]] static void
 finish_on_exit_block (struct exit_block *block)
 {
   struct posix_thread self = *posix_of (&block->descriptor);
@@ -383,7 +383,7 @@ finish_on_exit_block (struct exit_block *block)
                               (vm_address_t)block, EXIT_BLOCK_SIZE);
 }
 
-static void __attribute__ ((noreturn))
+[[noreturn]] static void
 leave (void *stack_to_free, size_t stack_size)
 {
   vm_offset_t address = 0;

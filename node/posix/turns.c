@@ -18,7 +18,7 @@ union reservation
     unsigned : 3; /* stay 0, or futex.c would take the word for a mutex's owner */
   };
 };
-_Static_assert (sizeof (union reservation) == sizeof (int), "a reservation changes atomically");
+static_assert (sizeof (union reservation) == sizeof (int), "a reservation changes atomically");
 
 enum { RANK_MAX = 15 };
 

@@ -86,7 +86,7 @@ ask_time (mach_port_t task, void *argument)
 static struct processor_time
 own_task_time (void)
 {
-  struct processor_time time = { 0 };
+  struct processor_time time = {};
 
   ask_time (mach_task_self (), &time);
   return time;
@@ -99,7 +99,7 @@ thread_time (mach_port_t thread)
   mach_msg_type_number_t count = THREAD_BASIC_INFO_COUNT;
 
   if (thread_info (thread, THREAD_BASIC_INFO, (thread_info_t)&info, &count))
-    return (struct processor_time){ 0 };
+    return (struct processor_time){};
   return (struct processor_time){ us_of (info.user_time), us_of (info.system_time) };
 }
 

@@ -49,11 +49,11 @@ boolean_t node_fs_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 #define REQUEST_SIZE STARTUP_REPLY_SIZE /* bytes of a request or reply, without out-of-line data */
 
 /* All requests and waiting programs may bring the same right.  2: the file and the old task.  */
-_Static_assert (RIGHT_REFERENCES_MAX
-                        + (EXEC_THREADS_MAX + STARTUP_TABLE_MAX)
-                              * (EXEC_FDS_UNCHECKED + HURD_INIT_PORT_FILE + 1 + 2)
-                    < UINT16_MAX,
-                "a count of references can overflow");
+static_assert (RIGHT_REFERENCES_MAX
+                       + (EXEC_THREADS_MAX + STARTUP_TABLE_MAX)
+                             * (EXEC_FDS_UNCHECKED + HURD_INIT_PORT_FILE + 1 + 2)
+                   < UINT16_MAX,
+               "a count of references can overflow");
 
 static struct
 {
@@ -94,7 +94,7 @@ copy_startup (struct startup *s, int flags, const void *argv, size_t argv_size, 
   size_t bytes = argv_size + envp_size + fd_count * sizeof *fds + port_count * sizeof *ports
                  + int_count * sizeof *ints + name_count * sizeof (mach_port_t);
 
-  *s = (struct startup){ 0 };
+  *s = (struct startup){};
   if ((fd_count > EXEC_FDS_UNCHECKED && !rights_may_be_kept (fds, fd_count))
       || (port_count > HURD_INIT_PORT_FILE + 1 && !rights_may_be_kept (ports, port_count)))
     return HURD_ETOOMANYREFS;
@@ -462,7 +462,7 @@ take_request (mach_msg_header_t *request, mach_msg_header_t *reply)
   return known;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 cannot_receive (int error)
 {
   fprintf (stderr, "exec: cannot receive (error 0x%x)\n", error);

@@ -12,8 +12,8 @@
 #include "request_limit.h"
 #include "mach/drop_port.h"
 
-_Static_assert (IMAGE_KEPT_FILE_MAX_BYTES <= TMPFS_TEXT_COPY_PAGES_MAX * TMPFS_PAGE_BYTES,
-                "a kept image can keep its file from being changed");
+static_assert (IMAGE_KEPT_FILE_MAX_BYTES <= TMPFS_TEXT_COPY_PAGES_MAX * TMPFS_PAGE_BYTES,
+               "a kept image can keep its file from being changed");
 
 enum {
   /* How long after the last use the cache asks whether the file has changed, and then how
@@ -406,7 +406,7 @@ static struct elf_source
 make_source (struct kept_image *made, bool placed)
 {
   const struct version *version = &made->version;
-  struct version after = { 0 };
+  struct version after = {};
 
   /* A read from a pipe or a terminal would wait, and take the input of other programs.  */
   if (version->special)

@@ -260,7 +260,7 @@ S_proc_tell_usage (mach_port_t port, loff_t user_us, loff_t system_us, loff_t re
         process->ended_tasks.resident = resident_kib;
       return 0;
     }
-  process->ended_tasks = (struct usage){ 0 }; /* USER_US and SYSTEM_US include them */
+  process->ended_tasks = (struct usage){}; /* USER_US and SYSTEM_US include them */
   process->task_usage = (struct usage){ user_us, system_us, resident_kib };
   return 0;
 }

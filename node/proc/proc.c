@@ -33,7 +33,7 @@ signal_of_fault (const mach_msg_header_t *request)
     struct
     {
       mach_msg_type_t type;
-      _Alignas (uintptr_t) int value;
+      alignas (uintptr_t) int value;
     } thread, task, exception, code;
   } *fault = (const void *)request;
   bool is_lost

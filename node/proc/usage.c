@@ -142,7 +142,7 @@ usage_end_task (struct process *process)
 {
   usage_note (process);
   add (&process->ended_tasks, process->task_usage);
-  process->task_usage = (struct usage){ 0 };
+  process->task_usage = (struct usage){};
 }
 
 static struct usage

@@ -11,8 +11,8 @@
 #include "limits.h"
 #include "objects.h"
 
-_Static_assert (IDS_READER == HURD_UID_READER && IDS_READERS == HURD_GID_READERS,
-                "access.h cannot include hurd_abi.h");
+static_assert (IDS_READER == HURD_UID_READER && IDS_READERS == HURD_GID_READERS,
+               "access.h cannot include hurd_abi.h");
 
 struct account
 {

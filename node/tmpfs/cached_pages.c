@@ -26,7 +26,7 @@ cached_bytes (const struct user_pager_info *map)
 static uint64_t
 local_bytes (const struct user_pager_info *map)
 {
-  struct pager_statistics statistics = { 0 };
+  struct pager_statistics statistics = {};
   if (cached_bytes (map) > 0)
     pager_get_statistics (map->pager, &statistics);
   return statistics.local_clients > 0 ? cached_bytes (map) : 0;

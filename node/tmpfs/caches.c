@@ -445,7 +445,7 @@ S_promise_lookup (open_t start, mach_port_t reply, mach_msg_type_name_t reply_ty
 {
   const int changing = HURD_O_WRITE | HURD_O_CREAT | HURD_O_EXCL | HURD_O_TRUNC | HURD_O_APPEND;
   struct lookup_result result = { .name = retry_name, .port_type = MACH_MSG_TYPE_COPY_SEND };
-  struct lookup_trace trace = { 0 };
+  struct lookup_trace trace = {};
   struct grant promise = { .number = cache_number_of (number), .nodes = nodes };
   char path[PROMISE_NAME_BYTES];
   open_t found = NULL;

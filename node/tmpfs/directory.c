@@ -211,5 +211,5 @@ directory_free (struct directory *directory)
   assert (!directory->names);
   free (directory->slots);
   free (directory->index);
-  *directory = (struct directory){ 0 };
+  *directory = (struct directory){};
 }

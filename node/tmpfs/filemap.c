@@ -83,7 +83,7 @@ filemap_claim (struct user_pager_info *map, uint64_t size)
 static struct pager_statistics
 statistics_of (const struct node *node)
 {
-  struct pager_statistics statistics = { 0 };
+  struct pager_statistics statistics = {};
   if (node->filemap)
     pager_get_statistics (node->filemap->pager, &statistics);
   return statistics;
@@ -177,7 +177,7 @@ filemap_leave_text (struct node *node, bool emptied)
   if (emptied)
     {
       *kept = node->pages;
-      node->pages = (struct file_pages){ 0 };
+      node->pages = (struct file_pages){};
     }
   else if (node->pages.pages > TMPFS_TEXT_COPY_PAGES_MAX)
     return HURD_ETXTBSY;

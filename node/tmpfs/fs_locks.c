@@ -6,6 +6,7 @@
    unless the request contains a rendezvous port.  Then the lock belongs to the task that has that
    port's receive right: the process server, which keeps one for each process and file server.  The
    lock ends when the process unlocks it through any port of the file, or when the process ends.  */
+#include <stdckdint.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -202,7 +203,7 @@ has_ended (const void *owner)
 static bool
 may_add_lock (const struct record_locks *locks, const struct ids *ids, bool waits)
 {
-  struct share here = { 0, locks->held_count }, anywhere = { 0 }, waiting = { 0, locks_waiting };
+  struct share here = { 0, locks->held_count }, anywhere = {}, waiting = { 0, locks_waiting };
   uint32_t user = ids_user (ids);
   if (ids_are_unlimited (ids))
     return true; /* locks_set and park keep the limits */
@@ -385,7 +386,7 @@ range (open_t open, const flock_t *record, uint64_t *start, uint64_t *end)
   int64_t from, length = record->l_len;
   if (base < 0)
     return HURD_EINVAL;
-  if (__builtin_add_overflow (base, record->l_start, &from))
+  if (ckd_add (&from, base, record->l_start))
     return HURD_EOVERFLOW;
   if (from < 0 || (length < 0 && from + length < 0))
     return HURD_EINVAL;

@@ -136,7 +136,7 @@ add_watcher (open_t open, mach_port_t port, bool of_names)
                                ids_user (open->ids), of_names, account };
   all.list[all.count++] = watcher;
   node->watchers = watcher;
-  tell (watcher, of_names ? (int)DIR_CHANGED_NULL : (int)FILE_CHANGED_NULL, &(struct change){ 0 });
+  tell (watcher, of_names ? (int)DIR_CHANGED_NULL : (int)FILE_CHANGED_NULL, &(struct change){});
   return 0;
 }
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Reads and writes files.  */
+#include <stdckdint.h>
 #include <string.h>
 #include <sys/param.h>
 #include <hurd_abi.h>
@@ -377,7 +378,7 @@ S_io_seek (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, loff
     default:
       return HURD_EINVAL;
     }
-  if (__builtin_add_overflow (base, offset, &result) || result < 0)
+  if (ckd_add (&result, base, offset) || result < 0)
     return HURD_EINVAL;
   *position = description->offset = result;
   return 0;

@@ -172,7 +172,7 @@ open_share (struct description *description, struct ids *ids, open_t *made)
   open->references = 1;
   open->told_translator = open->lost_conch = open->conch_moves = false;
   open->reserved_end = 0;
-  open->writer = (struct writer){ 0 };
+  open->writer = (struct writer){};
   open->view = 0;
   open->loan_bytes = 0;
   open->description = description;

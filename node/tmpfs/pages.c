@@ -22,7 +22,7 @@ struct arena
   uint64_t fresh;                /* one bit for each page that was never used: it takes no memory */
 };
 
-_Static_assert (TMPFS_ARENA_PAGES == 64, "an arena's pages are the bits of one word");
+static_assert (TMPFS_ARENA_PAGES == 64, "an arena's pages are the bits of one word");
 #define ARENA_ALL_FREE (~(uint64_t)1)
 
 void

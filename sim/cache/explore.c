@@ -137,7 +137,7 @@ take (struct world *w, unsigned index)
 {
   struct message message = w->messages[index];
   w->messages[index] = w->messages[--w->message_count];
-  w->messages[w->message_count] = (struct message){ 0 };
+  w->messages[w->message_count] = (struct message){};
   return message;
 }
 
@@ -171,7 +171,7 @@ end_step (struct world *w, struct program *p, uint32_t contents)
   p->step++;
   p->waits = false;
   p->must_see = 0;
-  p->begun = (struct answers_begun){ 0 };
+  p->begun = (struct answers_begun){};
 }
 
 static void
@@ -534,7 +534,7 @@ cache_explore (void)
   bool good = true;
   for (size_t i = 0; good && i < sizeof scripts / sizeof scripts[0]; i++)
     {
-      struct search search = { 0 };
+      struct search search = {};
       start (&search.world, &scripts[i]);
       good = visit (&search, 0);
       if (good)

@@ -87,7 +87,7 @@ close_port (struct world *w, const struct event *event)
 {
   struct machine *m = &w->machines[event->machine];
   struct answers_question question = as_question (event->view, event->node, &event->question);
-  struct reply good = { 0 };
+  struct reply good = {};
   struct answers_answer answer = { &good, sizeof good, 1 };
   if (event->life == m->life
       && answers_keep (m->answers, &event->begun, NULL, &event->node, 1, &question, &answer))
@@ -104,7 +104,7 @@ ask (struct world *w, struct event event)
   w->result->questions++;
   if (event.question.kind == OPEN && answers_port (m->answers, world_clock (w, m), &question))
     {
-      struct reply good = { 0 };
+      struct reply good = {};
       answer = (struct answers_answer){ &good, sizeof good, 0 };
       answers_forget (m->answers, &question); /* as if a second user had found the port busy */
       release_ports (w, m);
@@ -389,7 +389,7 @@ cache_world_run (const struct cache_world *options, struct cache_result *result)
   static struct world world;
   struct world *w = &world;
   *w = (struct world){ .o = options, .result = result, .random = options->seed, .now = 1 };
-  *result = (struct cache_result){ 0 };
+  *result = (struct cache_result){};
   allocated = 0;
   allocator_fails = false;
   allocator_random = options->seed;

@@ -43,7 +43,7 @@ main (int argc, char **argv)
       fputs (usage, help ? stdout : stderr);
       return help ? 0 : 2;
     }
-  glob_t found = { 0 };
+  glob_t found = {};
   char **scripts = argv + 1 + all;
   if (*scripts == NULL)
     {

@@ -81,7 +81,7 @@ read_array (struct run *r, struct actor *a, char **word, uint8_t array, struct m
 static int
 do_send (struct run *r, struct actor *a, char **word)
 {
-  struct mk_message m = { 0 };
+  struct mk_message m = {};
   m.remote.name = name_of (r, a, word[0]);
   m.remote.disposition = LOOK_UP (r, dispositions, word[1]);
   m.id = (int32_t)number_of (r, word[2]);
@@ -95,7 +95,7 @@ do_send (struct run *r, struct actor *a, char **word)
         }
       bool reply = strcmp (*word, "reply") == 0;
       word += reply;
-      struct mk_message_right right = { 0 };
+      struct mk_message_right right = {};
       right.name = name_of (r, a, word[0]);
       right.disposition = LOOK_UP (r, dispositions, word[0] == NULL ? NULL : word[1]);
       if (reply)

@@ -23,7 +23,7 @@ struct block
   struct block *next; /* if it is free */
 };
 
-static _Alignas (ALIGN) unsigned char memory[ARENA_BYTES];
+static alignas (ALIGN) unsigned char memory[ARENA_BYTES];
 static struct arena *const arena = (struct arena *)memory;
 
 void *__real_malloc (size_t);

@@ -311,7 +311,7 @@ script_step (struct world *w, const struct script *script, unsigned actor, unsig
   uid u = ports[op->port];
   mk_name receive = find (t, u, MK_TYPE_RECEIVE), send = find (t, u, MK_TYPE_SEND);
   mk_name once = find (t, u, MK_TYPE_SEND_ONCE);
-  struct mk_message m = { 0 };
+  struct mk_message m = {};
   switch (op->verb)
     {
     case GIVE:

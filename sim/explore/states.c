@@ -76,5 +76,5 @@ states_free (struct states *s)
 {
   if (s->seen)
     munmap (s->seen, s->room * sizeof *s->seen);
-  *s = (struct states){ 0 };
+  *s = (struct states){};
 }

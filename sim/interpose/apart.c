@@ -21,7 +21,7 @@ struct shared
 static void
 run (struct shared *shared, struct world_options options, uint64_t count)
 {
-  struct world_result sum = { 0 }, *last = &shared->result;
+  struct world_result sum = {}, *last = &shared->result;
   for (; shared->held < count; shared->held++, options.seed++)
     {
       alarm (WORLD_SECONDS_MAX);

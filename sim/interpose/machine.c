@@ -262,8 +262,8 @@ static void
 serve (struct machine *machine, struct mk_message *request)
 {
   struct machine_task *task = machine_task_at (machine, machine->own, request->local.name);
-  struct mk_message_right right = { 0 };
-  struct machine_call call = { 0 };
+  struct mk_message_right right = {};
+  struct machine_call call = {};
   size_t taken = 0;
   if (request->bytes == sizeof call)
     memcpy (&call, request->data, sizeof call);
@@ -281,7 +281,7 @@ serve (struct machine *machine, struct mk_message *request)
       call.a = machine_call (task, id, &call, machine->own, &right.name, &right.disposition);
       if (call.a != MK_SUCCESS
           || (id != MACHINE_EXTRACT_RIGHT && id != MACHINE_REQUEST_NOTIFICATION))
-        right = (struct mk_message_right){ 0 };
+        right = (struct mk_message_right){};
     }
   call.b = 0;
   answer (machine, request, &call, right);

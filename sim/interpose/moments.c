@@ -61,7 +61,7 @@ try_all (void (*try) (struct attempt *a, unsigned moment))
 {
   for (unsigned i = 0; i < MOMENTS * SEEDS; i++)
     {
-      struct attempt a = { 0 };
+      struct attempt a = {};
       mk_name port;
       coroutines_begin (i);
       side_begin (&a.side);

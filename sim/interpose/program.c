@@ -87,11 +87,11 @@ choose_way (struct chooser *c, mk_name name)
 static struct mk_message_right
 choose_right (struct chooser *c, uint32_t type)
 {
-  struct mk_message_right right = { 0 };
+  struct mk_message_right right = {};
   right.name = choose_name (c, type);
   if (right.name == MK_NULL || is_moved (c, right.name)
       || (right.disposition = choose_way (c, right.name)) == MK_NONE)
-    return (struct mk_message_right){ 0 };
+    return (struct mk_message_right){};
   c->moved[c->moves++] = right.name;
   return right;
 }

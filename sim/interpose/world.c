@@ -248,7 +248,7 @@ sent_by (struct world *w, const struct operation *o)
 {
   const struct mk_message_right *to = &o->message.remote;
   if (o->verb != SEND)
-    return (struct sent){ 0 };
+    return (struct sent){};
   return (struct sent){ mk_port_identity (w->side[PLAIN].task[o->task]->space, to->name),
                         to->disposition == MK_COPY_SEND || to->disposition == MK_MOVE_SEND
                             ? to->name
@@ -280,7 +280,7 @@ go_on (struct world *w, unsigned t, struct sent first, uint64_t *random)
           || (next.port != 0 && first.port != 0
               && (next.port != first.port || next.by == MK_NULL || next.by != first.by)))
         return;
-      operate (w, &o, &(struct turn){ 0 });
+      operate (w, &o, &(struct turn){});
       if (next.port != 0)
         first = next;
     }
@@ -324,7 +324,7 @@ finish (struct world *w)
   check (w);
   for (unsigned t = 0; t < TASKS_MAX && !is_broken (w); t++)
     if (w->side[PLAIN].task[t]->space != NULL)
-      operate (w, &(struct operation){ .verb = END_TASK, .task = t }, &(struct turn){ 0 });
+      operate (w, &(struct operation){ .verb = END_TASK, .task = t }, &(struct turn){});
   settle (w);
   if (!is_broken (w) && !processes_all_left (&w->processes))
     violate (w, "end", "an interposer is still needed after all tasks have ended");
@@ -336,7 +336,7 @@ static bool
 run_once (const struct world_options *options, const bool *waits, struct world_result *result)
 {
   struct world w = { .options = options, .result = result };
-  *result = (struct world_result){ 0 };
+  *result = (struct world_result){};
   coroutines_begin (options->seed);
   for (unsigned s = 0; s < SIDES; s++)
     {

@@ -69,7 +69,7 @@ mk_rename (struct mk_task *task, mk_name from, mk_name to)
     return MK_NAME_EXISTS;
   struct mk_entry *new = mk_claim_name (task, to), *old = mk_lookup (task, from);
   *new = *old;
-  *old = (struct mk_entry){ 0 };
+  *old = (struct mk_entry){};
   if (new->request != NULL)
     new->request->name = to;
   if (new->type & MK_TYPE_RECEIVE)

@@ -91,7 +91,7 @@ mk_copyin (struct mk_task *task, mk_name name, enum mk_disposition disposition,
       return copyin_receive (entry, deleted);
     case MK_MAKE_SEND:
       port->mscount++;
-      /* fall through */
+      [[fallthrough]];
     case MK_COPY_SEND:
       port->srights++;
       mk_port_reference (port);

@@ -33,7 +33,7 @@ tally_once (struct tally *t, const struct mk_port *port, const struct mk_port *r
 static struct tally
 tally_port (struct mk *kernel, const struct mk_port *port)
 {
-  struct tally t = { 0 };
+  struct tally t = {};
   for (struct mk_task *task = kernel->tasks; task != NULL; task = task->next)
     for (size_t i = 1; i < task->entries; i++)
       if (task->entry[i].port == port)

@@ -131,7 +131,7 @@ mk_request_notification (struct mk_task *task, mk_name name, int32_t id, uint32_
                          mk_name notify_name, enum mk_disposition disposition,
                          mk_name *previous_name)
 {
-  struct mk_carried notify = { 0 };
+  struct mk_carried notify = {};
   if (notify_name != MK_NULL)
     {
       if (mk_copyin_check (task, notify_name, disposition, true) != MK_SUCCESS)

@@ -151,7 +151,7 @@ mk_port_destroy (struct mk_port *port)
     {
       port->head = kmsg->next;
       mk_port_release (kmsg->destination.port);
-      kmsg->destination = (struct mk_carried){ 0 };
+      kmsg->destination = (struct mk_carried){};
       end_transits (kmsg);
       mk_kmsg_destroy (kmsg);
     }

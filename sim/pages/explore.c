@@ -281,7 +281,7 @@ explore (const struct options *options, const struct budget *budget, unsigned ac
 {
   struct arena *a = calloc (1, ARENA_BYTES);
   struct seen seen = { calloc (SEEN_FIRST, 8), SEEN_FIRST, 0 };
-  *e = (struct explored){ 0 };
+  *e = (struct explored){};
   a->used = (sizeof *a + 63) / 64 * 64;
   struct world *w = (struct world *)((char *)a + a->used);
   a->used += (sizeof *w + 63) / 64 * 64;

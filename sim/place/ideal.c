@@ -27,7 +27,7 @@ double
 ideal_average (const struct ideal_job *jobs, uint32_t jobs_count, const struct speeds *speeds,
                uint32_t nodes, uint32_t slots, bool use_slow)
 {
-  struct events events = { 0 };
+  struct events events = {};
   uint32_t *busy = calloc (nodes, sizeof *busy);
   bool *slow = calloc (nodes, sizeof *slow);
   uint32_t arrived = 0, started = 0, node;

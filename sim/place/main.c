@@ -47,7 +47,7 @@ main (int argc, char **argv)
 {
   struct settings s = { .seed = 1, .worlds = 100 };
   uint64_t messages = 0, jobs = 0, lost = 0;
-  double ratios[2] = { 0 }, compared[2] = { 0 }; /* without and with slow nodes */
+  double ratios[2] = {}, compared[2] = {}; /* without and with slow nodes */
   time_t reported = time (NULL);
   const struct sim_option options[] = {
     { "seed", .number = &s.seed },

@@ -470,7 +470,7 @@ bool
 place_world_run (const struct place_world *o, struct place_result *result)
 {
   struct world w = { .o = o, .result = result, .random = o->seed, .jobs_open = o->jobs };
-  *result = (struct place_result){ 0 };
+  *result = (struct place_result){};
   w.nodes = new_array (o->nodes, sizeof *w.nodes);
   w.jobs = new_array (o->jobs, sizeof *w.jobs);
   w.last_arrival = new_array ((size_t)o->nodes * o->nodes, sizeof *w.last_arrival);

@@ -87,7 +87,7 @@ remove_flight (struct world *w, unsigned number)
 {
   w->flights--;
   memmove (&w->flight[number], &w->flight[number + 1], (w->flights - number) * sizeof w->flight[0]);
-  w->flight[w->flights] = (struct flight){ 0 };
+  w->flight[w->flights] = (struct flight){};
 }
 
 bool

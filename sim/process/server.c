@@ -15,8 +15,8 @@ int proc_main (int argc, char **argv);
 #include "node/proc/wait.c"
 #include "process_identity_server.h"
 
-_Static_assert ((int)SERVER_KILLED == (int)HURD_SIGKILL && (int)SERVER_LOST == (int)HURD_SIGLOST,
-                "server.h has other statuses");
+static_assert ((int)SERVER_KILLED == (int)HURD_SIGKILL && (int)SERVER_LOST == (int)HURD_SIGLOST,
+               "server.h has other statuses");
 
 enum {
   TASK_TERMINATE_ID = 2008,
@@ -69,7 +69,7 @@ server_begin (struct mk_task *all_others, mk_name first)
 {
   outside = all_others;
   first_task = first;
-  proc_server = (struct proc_server){ 0 };
+  proc_server = (struct proc_server){};
   waiters = NULL;
   machine_now_ms = 0;
   make_ports ();
@@ -231,7 +231,7 @@ process_server (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
   const struct mk_message *m = served;
   mach_port_t right = m->rights > 0 ? m->right[0].name : MACH_PORT_NULL;
-  struct result r = { 0 };
+  struct result r = {};
   call (m, right, &r);
   if (r.error == MIG_NO_REPLY)
     return TRUE;
@@ -273,7 +273,7 @@ server_serve (void)
     mach_dead_name_notification_t dead;
     mig_reply_header_t reply;
     char exception[128]; /* no world sends one, but the compiler sees that demux reads it */
-  } request = { 0 }, reply = { 0 };
+  } request = {}, reply = {};
   if (mk_receive (machine_task (), proc_server.port_set, &m) != MK_SUCCESS)
     return false;
   request.head.msgh_id = m.id;
@@ -304,7 +304,7 @@ void
 server_save (struct server_state *state)
 {
   struct variables v = { proc_server, waiters, machine_now_ms };
-  _Static_assert (sizeof v <= sizeof state->bytes, "server_state has too little room");
+  static_assert (sizeof v <= sizeof state->bytes, "server_state has too little room");
   memcpy (state->bytes, &v, sizeof v);
 }
 

@@ -31,7 +31,7 @@ forget (struct world *w, struct start *s)
 {
   if (s->call.reply != MK_NULL)
     mk_mod_refs (w->outside, s->call.reply, MK_RECEIVE, -1);
-  *s = (struct start){ 0 };
+  *s = (struct start){};
 }
 
 void

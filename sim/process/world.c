@@ -342,7 +342,7 @@ is_at_work (const struct world *w, const struct task *t)
 void
 world_check (struct world *w)
 {
-  unsigned tasks[JOBS] = { 0 };
+  unsigned tasks[JOBS] = {};
   for (struct task *t = w->task; t < w->task + TASKS_MAX; t++)
     if (is_at_work (w, t) && ++tasks[t->job] > 1)
       fail (w, "job %u runs twice at the same time", t->job);

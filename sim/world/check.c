@@ -66,7 +66,7 @@ receiver_visit (struct world *w, struct task *t, mk_name name, uint32_t type, ui
 unsigned
 check_receivers (struct world *w, uid u)
 {
-  struct search s = { 0 };
+  struct search s = {};
   each_name (w, u, receiver_visit, &s);
   return s.receivers;
 }
@@ -264,7 +264,7 @@ check_dump (struct world *w)
           for (mk_name name = 1; t->used && name < WORLD_NAMES_MAX; name++)
             {
               uint32_t type;
-              struct mk_receive_status s = { 0 };
+              struct mk_receive_status s = {};
               if (mk_type (t->mk, name, &type) != MK_SUCCESS)
                 continue;
               mk_get_receive_status (t->mk, name, &s);

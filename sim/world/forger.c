@@ -162,7 +162,7 @@ forger_lie (struct forger *c, enum lie what, bool newest, uint8_t bytes[FORGER_B
 {
   struct pick p = { .forger = c };
   struct desc d = { .queue_limit = 5 };
-  struct frame f = { 0 };
+  struct frame f = {};
   rights_each_queue (c->engine, newest ? pick_newest : pick_port, &p);
   if (p.seen == 0 || (what < LIE_TAKEN && handle == 0))
     return 0;

@@ -117,7 +117,7 @@ links_boot (struct world *w, unsigned i)
     }
   struct link_node *n = &w->links->node[i];
   struct link_config config;
-  *n = (struct link_node){ 0 };
+  *n = (struct link_node){};
   configure (w, i, &config);
   n->dead_us = config.dead_us;
   enum dr_status status = link_create (&config, &w->account[i].link.alloc, w->now, &n->link);
@@ -154,7 +154,7 @@ links_crash (struct world *w, unsigned i)
   if (n->stuck)
     dr_buf_drop (n->event.message);
   link_destroy (n->link);
-  *n = (struct link_node){ 0 };
+  *n = (struct link_node){};
 }
 
 void

@@ -30,7 +30,7 @@ node_outgoing (struct node *node, struct wire_right right)
                                                               : MK_MAKE_SEND;
           break;
         }
-      /* fall through */
+      [[fallthrough]];
     default:
       out.name = MK_DEAD;
       out.disposition = once                                ? MK_MOVE_SEND_ONCE

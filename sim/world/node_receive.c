@@ -43,7 +43,7 @@ refer (struct node *node, struct mk_message_right from, struct translated *t, st
   to->name = from.name;
   if (from.disposition == MK_MOVE_RECEIVE)
     {
-      struct mk_receive_status status = { 0 };
+      struct mk_receive_status status = {};
       mk_get_receive_status (node->task, from.name, &status);
       to->receive = t->wire.receives_count++;
       t->receives[to->receive] = (struct wire_receive){

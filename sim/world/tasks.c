@@ -14,7 +14,7 @@ tasks_new_uid (struct world *w, unsigned node)
       dr_assert (w->port != NULL);
     }
   if (w->ports == 0)
-    w->port[w->ports++] = (struct port_record){ 0 }; /* uid 0 means no port */
+    w->port[w->ports++] = (struct port_record){}; /* uid 0 means no port */
   bool hostile = world_hostile (w, node);
   w->port[w->ports]
       = (struct port_record){ .maker = node, .node = node, .known = hostile, .tainted = hostile };

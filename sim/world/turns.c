@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-_Static_assert (sizeof TURN_LETTERS == TURNS + 1, "a letter for each turn");
+static_assert (sizeof TURN_LETTERS == TURNS + 1, "a letter for each turn");
 
 struct turns *
 turns_new (unsigned steps)

@@ -479,7 +479,7 @@ world_run (const struct world_options *options, struct world_result *result)
 {
   struct world *w = calloc (1, sizeof *w);
   dr_assert (w != NULL && options->nodes >= 1 && options->nodes <= WORLD_NODES_MAX);
-  *result = (struct world_result){ 0 };
+  *result = (struct world_result){};
   w->options = *options;
   w->result = result;
   w->random = options->seed;

@@ -127,7 +127,7 @@ static int
 udp_client (char **arg)
 {
   static uint64_t took[ROUNDS_MAX];
-  char bytes[DATAGRAM_MAX_BYTES] = { 0 };
+  char bytes[DATAGRAM_MAX_BYTES] = {};
   int fd = socket_to (SOCK_DGRAM, arg[0], arg[1]);
   unsigned rounds = rounds_of (arg[2]), lost = 0;
   size_t length = atoi (arg[3]);

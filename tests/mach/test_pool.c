@@ -73,7 +73,7 @@ use (struct dr_alloc *alloc, unsigned random)
 static void
 blocks_are_ones_own (void **state)
 {
-  struct pool pool = { 0 };
+  struct pool pool = {};
   struct dr_alloc alloc = pool_alloc (&pool);
 
   use (&alloc, 1);
@@ -85,7 +85,7 @@ blocks_are_ones_own (void **state)
 static void
 a_block_is_used_again (void **state)
 {
-  struct pool pool = { 0 };
+  struct pool pool = {};
   struct dr_alloc alloc = pool_alloc (&pool);
   void *block = dr_alloc_bytes (&alloc, 100);
 
@@ -112,7 +112,7 @@ user (void *alloc)
 static void
 threads_share_it (void **state)
 {
-  struct pool pool = { 0 };
+  struct pool pool = {};
   struct dr_alloc alloc = pool_alloc (&pool);
   pthread_t thread[THREADS];
 

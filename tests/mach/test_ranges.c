@@ -35,7 +35,7 @@ few_ranges_are_exact_and_many_lose_nothing (void **state)
 {
   for (int round = 0; round < ROUNDS; round++)
     {
-      struct ranges ranges = { 0 };
+      struct ranges ranges = {};
       bool flags[OFFSETS] = { false };
       uint64_t size = 0;
 
@@ -53,7 +53,7 @@ few_ranges_are_exact_and_many_lose_nothing (void **state)
 static void
 the_narrowest_gap_closes (void **state)
 {
-  struct ranges ranges = { 0 };
+  struct ranges ranges = {};
 
   for (int i = 0; i < RANGES_MAX; i++)
     ranges_add (&ranges, 10 * i, 10 * i + 1);
@@ -67,7 +67,7 @@ a_walk_avoids_the_exceptions (void **state)
 {
   for (int round = 0; round < ROUNDS; round++)
     {
-      struct ranges ranges = { 0 }, except = { 0 };
+      struct ranges ranges = {}, except = {};
       bool unused[OFFSETS], walked[OFFSETS] = { false };
       struct range range = { 0, 0 };
 

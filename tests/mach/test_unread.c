@@ -13,7 +13,7 @@ enum { PAGE = 4096, QUEUE_MESSAGES_MAX = 16, MANY = 10000, LONG_BYTES = 1 << 20 
 static void
 a_stream_counts_little_beside_many_answered_ports (void **state)
 {
-  struct unread unread = { 0 };
+  struct unread unread = {};
 
   for (uint64_t port = 2; port < MANY; port++)
     {
@@ -30,7 +30,7 @@ a_stream_counts_little_beside_many_answered_ports (void **state)
 static void
 short_messages_do_not_hide_long_ones (void **state)
 {
-  struct unread unread = { 0 };
+  struct unread unread = {};
 
   for (uint64_t port = 1; port <= MANY; port++)
     for (int i = 0; i <= QUEUE_MESSAGES_MAX; i++)
@@ -41,7 +41,7 @@ short_messages_do_not_hide_long_ones (void **state)
 static void
 messages_that_pass_the_queue_prove_nothing (void **state)
 {
-  struct unread unread = { 0 };
+  struct unread unread = {};
 
   for (int i = 0; i < MANY; i++)
     unread_add (&unread, 1, PAGE, false);
@@ -53,7 +53,7 @@ messages_that_pass_the_queue_prove_nothing (void **state)
 static void
 an_answer_counts_only_in_its_own_shortage (void **state)
 {
-  struct unread unread = { 0 };
+  struct unread unread = {};
   struct unread_request request = unread_add_request (&unread, 1, LONG_BYTES, true);
 
   unread_begin (&unread, 1);

@@ -16,7 +16,7 @@ enum { PAGES = 1 << 20, WALKS = 50, SLOW_WALK_US = PAGES / 1000 * WALKS_PAGE_NS 
 static uint64_t
 last_begin_us (uint64_t walk_us)
 {
-  struct walks walks = { 0 };
+  struct walks walks = {};
   uint64_t now_us = 0;
 
   for (int i = 0; i < WALKS; i++)
@@ -39,7 +39,7 @@ walks_take_their_part_on_any_machine (void **state)
 static void
 a_second_object_waits_for_a_walk (void **state)
 {
-  struct walks walks = { 0 };
+  struct walks walks = {};
 
   assert_int_equal (walks_begin (&walks, 0, PAGES), 0);
   assert_int_equal (walks_begin (&walks, 1, PAGES), WALKS_LOOK_US);
@@ -49,7 +49,7 @@ static void
 a_stuck_request_holds_up_no_other (void **state)
 {
   const uint64_t later_us = 2 * SLOW_WALK_US * WALKS_PART;
-  struct walks walks = { 0 };
+  struct walks walks = {};
 
   assert_int_equal (walks_begin (&walks, 0, PAGES), 0);
   assert_int_equal (walks_begin (&walks, later_us, PAGES), 0);

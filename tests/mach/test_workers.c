@@ -87,7 +87,7 @@ an_owner_leaves_threads_to_the_others (void **state)
 {
   static struct job_owner hog, second, third;
   struct workers *workers = workers_create (THREADS);
-  struct gate closed = { 0 }, later = { 0 }, open = { .open = true };
+  struct gate closed = {}, later = {}, open = { .open = true };
   struct visit *refused;
   unsigned running;
   size_t waiting;
@@ -119,7 +119,7 @@ static void
 jobs_of_nobody_use_every_thread (void **state)
 {
   struct workers *workers = workers_create (THREADS);
-  struct gate gate = { 0 };
+  struct gate gate = {};
 
   for (int i = 0; i < JOBS; i++)
     workers_submit (workers, &visit (&gate)->job);

@@ -25,7 +25,7 @@ sessions_by_port (struct service *service, mach_port_t port)
 struct asker
 asker_of (mach_msg_header_t *message)
 {
-  return (struct asker){ 0 };
+  return (struct asker){};
 }
 
 void

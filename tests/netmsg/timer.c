@@ -145,7 +145,7 @@ refused_probe_is_lost_alone (void **state)
   struct batch batch
       = { .bytes = NET_DATAGRAM_BYTES_MOST + 100, .segment = NET_DATAGRAM_BYTES_MOST };
 
-  address_pack (&(struct sockaddr_in){ 0 }, &batch.to);
+  address_pack (&(struct sockaddr_in){}, &batch.to);
   send_batch (&batching, &batch);
   assert_ptr_equal (accepted, output + batch.segment);
   assert_int_equal (accepted_bytes, 100);

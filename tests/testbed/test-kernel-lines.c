@@ -36,7 +36,7 @@ to_terminal (void *context, const char *bytes, size_t count)
 static void
 check (const char *input, const char *terminal, const char *kernel)
 {
-  struct parted p = { 0 };
+  struct parted p = {};
   struct kernel_lines k = { .kernel = to_kernel, .terminal = to_terminal, .context = &p };
   kernel_lines_feed (&k, input, strlen (input));
   kernel_lines_end (&k);

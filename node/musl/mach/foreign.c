@@ -332,7 +332,7 @@ posix_requests_serve (void)
 static bool
 is_anonymous (const mach_msg_header_t *request)
 {
-  struct memory memory = { 0 };
+  struct memory memory = {};
 
   if (!posix_is_anonymous (&memory, sizeof memory))
     return true; /* the kernel tells nothing, not even about this stack, as under rpctrace */

@@ -81,8 +81,8 @@ next_item (char *at, const char *end, struct item *item)
     return FALSE;
   /* On x86_64 both forms of descriptor have the same size and layout.  */
   const mach_msg_type_t *type = (const mach_msg_type_t *)(const void *)at;
-  _Static_assert (sizeof (mach_msg_type_t) == sizeof (mach_msg_type_long_t),
-                  "one form of descriptor");
+  static_assert (sizeof (mach_msg_type_t) == sizeof (mach_msg_type_long_t),
+                 "one form of descriptor");
   item->name = type->msgt_name;
   item->size_bits = type->msgt_size;
   /* The kernel clears the size of an array that finds no room, but not its number.  */

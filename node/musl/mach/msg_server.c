@@ -79,7 +79,7 @@ mach_msg_server_holding (boolean_t (*demux) (mach_msg_header_t *, mach_msg_heade
                          mach_port_holder_t hold, mach_msg_size_t max_size, mach_port_t rcv_name,
                          mach_msg_option_t option, mach_msg_timeout_t timeout_ms)
 {
-  struct buffers is = { 0 };
+  struct buffers is = {};
   mach_msg_return_t result = KERN_RESOURCE_SHORTAGE;
   mach_msg_option_t large = MACH_RCV_LARGE;
 

@@ -26,7 +26,7 @@ extern const struct transport by_link, by_link_aes, by_link_aes_sodium;
 extern const struct transport by_tls, by_tls_aes, by_quic, by_quic_aes;
 
 /* Ends this process with the name of what went wrong.  */
-void fail (const char *what) __attribute__ ((noreturn));
+[[noreturn]] void fail (const char *what);
 
 /* One end of a transport that makes datagrams and has no loop of its own.  */
 struct datagram_end

@@ -301,7 +301,7 @@ too_many_promises (void **state)
   const struct promises_config config = { 4, 2, 800, 6000, 1000, 100, 100, 50000 };
   struct promises *promises = promises_new (&config, &dr_heap);
   uint64_t holder = promises_admit (promises, 0, 7), refused = 0;
-  struct recall_port port = { 0 };
+  struct recall_port port = {};
   struct promises_counts counts;
   bool granted;
   for (uint64_t name = 2, now = 0; name < 5000; name++, now += 10)
@@ -350,7 +350,7 @@ full_port (void **state)
   const struct promises_config config = { 4, 2, 100, 6000, 1000, 100, 100, 50000 };
   struct promises *promises = promises_new (&config, &dr_heap);
   uint64_t holder = promises_admit (promises, 0, 7);
-  struct recall_port port = { 0 };
+  struct recall_port port = {};
   bool granted;
   for (uint64_t node = 1; node <= 20; node++)
     {

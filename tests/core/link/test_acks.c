@@ -12,7 +12,7 @@
 static void
 in_order_and_not (void **state)
 {
-  struct acks a = { 0 };
+  struct acks a = {};
   assert_false (acks_add (&a, 1));
   assert_false (acks_add (&a, 2));
   assert_true (acks_add (&a, 5)); /* a gap */
@@ -47,7 +47,7 @@ against_a_model (void **state)
 {
   for (uint64_t seed = 1; seed <= 30; seed++)
     {
-      struct acks a = { 0 };
+      struct acks a = {};
       static uint8_t in[20000];
       uint64_t random = seed, top = 1, span = seed % 2 ? 60 : 200;
       memset (in, 0, sizeof in);

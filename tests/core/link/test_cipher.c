@@ -27,7 +27,7 @@ static uint8_t key[LINK_CIPHER_KEY_BYTES], plain[BYTES_MAX], ad[64];
 static void
 seal_by_libsodium (struct sealed *s, size_t bytes, size_t ad_bytes, uint64_t number)
 {
-  uint8_t nonce[12] = { 0 };
+  uint8_t nonce[12] = {};
   for (unsigned i = 0; i < 8; i++)
     nonce[4 + i] = (uint8_t)(number >> (8 * i));
   crypto_aead_chacha20poly1305_ietf_encrypt_detached (s->data, s->tag, NULL, plain, bytes, ad,

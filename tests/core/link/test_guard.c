@@ -60,7 +60,7 @@ admit (struct guard *g, uint64_t now, const struct link_address *from, uint8_t *
 static void
 cookie_for (struct guard *g, const struct link_address *from, uint8_t *initiation)
 {
-  uint8_t reply[COOKIE_BYTES], key[GUARD_KEY_BYTES] = { 0 }, mac1_key[32], cookie_key[32];
+  uint8_t reply[COOKIE_BYTES], key[GUARD_KEY_BYTES] = {}, mac1_key[32], cookie_key[32];
   guard_keys (public, mac1_key, cookie_key);
   guard_reply (g, &config, from, initiation, reply);
   assert_int_equal (packet_kind (reply, COOKIE_BYTES), PACKET_COOKIE);
@@ -79,7 +79,7 @@ static void
 under_load (void **state)
 {
   struct guard g;
-  uint8_t initiation[INITIATION_BYTES] = { 0 };
+  uint8_t initiation[INITIATION_BYTES] = {};
   struct link_address a = address (1), b = address (2);
   uint64_t now = 2 * S;
   begin (&g);
@@ -114,7 +114,7 @@ static void
 hard_bounds (void **state)
 {
   struct guard g;
-  uint8_t initiation[INITIATION_BYTES] = { 0 };
+  uint8_t initiation[INITIATION_BYTES] = {};
   unsigned work = 0, replies = 0;
   begin (&g);
   for (unsigned i = 0; i < 3000; i++)
@@ -151,7 +151,7 @@ flood_from_one_host (bool with_cookies)
     cookie_for (&g, &stranger, flood[stranger.data[0]]);
   for (unsigned i = 1; i <= 15000; i++)
     {
-      uint8_t initiation[INITIATION_BYTES] = { 0 };
+      uint8_t initiation[INITIATION_BYTES] = {};
       uint64_t now = 2 * S + i * 200;
       stranger.data[0] = i % PORTS;
       admit (&g, now, &stranger, flood[i % PORTS]);

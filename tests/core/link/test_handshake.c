@@ -362,7 +362,7 @@ forged_insides (void **state)
   forge (&w, response, 0, RESPONSE_MAC1, 20);
 
   /* Send a cookie for the real initiation, made without the key.  */
-  uint8_t cookie[COOKIE_BYTES] = { 0 };
+  uint8_t cookie[COOKIE_BYTES] = {};
   packet_head (cookie, PACKET_COOKIE);
   memcpy (cookie + COOKIE_RECEIVER, initiation->data + INITIATION_SENDER, 4);
   struct link_counters before = count (&w, 0), after;

@@ -164,7 +164,7 @@ renewed_by_age (void **state)
   for (unsigned end = 0; end < 2; end++)
     {
       struct world w;
-      struct watch x = { { 0 } };
+      struct watch x = {};
       world_init (&w, 31, 2, renew_late);
       uint64_t start = w.now, age = end == 0 ? 3 * S : 3 * S / 4 * 5, due;
       world_connect (&w, 0, 1);
@@ -193,7 +193,7 @@ static void
 renewed_by_count (void **state)
 {
   struct world w;
-  struct watch x = { { 0 } };
+  struct watch x = {};
   world_init (&w, 32, 2, renew_soon);
   world_connect (&w, 0, 1);
   world_run (&w, w.now + 100 * MS, NULL);
@@ -232,7 +232,7 @@ send_and_hold (struct world *w, struct watch *x)
 static void
 rekey (struct world *w, uint64_t rekeys)
 {
-  struct link_status status = { 0 };
+  struct link_status status = {};
   for (unsigned i = 0; i < 200 && status.rekeys < rekeys; i++)
     {
       assert_int_equal (world_send (w, 0, 1, 1, 1, 100), DR_OK);
@@ -249,7 +249,7 @@ late_under_old_keys (void **state)
   for (unsigned back = 1; back <= 2; back++)
     {
       struct world w;
-      struct watch x = { { 0 } };
+      struct watch x = {};
       struct link_counters before, after;
       world_init (&w, 33, 2, renew_soon);
       world_connect (&w, 0, 1);

@@ -320,7 +320,7 @@ static void
 peers_come_and_go (void **state)
 {
   struct world w;
-  uint8_t key[LINK_KEY_BYTES] = { 0 };
+  uint8_t key[LINK_KEY_BYTES] = {};
   struct link_peer *extra;
   world_init (&w, 15, 3, world_quick);
   struct link *l = w.node[0].link;

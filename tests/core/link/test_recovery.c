@@ -62,7 +62,7 @@ sent (struct bench *b, unsigned n)
 {
   while (n--)
     {
-      struct recovery_result result = { 0 };
+      struct recovery_result result = {};
       struct fragment *f = &b->pool[b->used++];
       f->next = NULL;
       recovery_sent (&b->r, &b->account.alloc, b->now, DATAGRAM, true, f, &result);
@@ -73,7 +73,7 @@ sent (struct bench *b, unsigned n)
 static enum dr_status
 ack (struct bench *b, uint64_t first, uint64_t last, uint32_t delay)
 {
-  struct recovery_result result = { 0 };
+  struct recovery_result result = {};
   struct frame f
       = { .kind = FRAME_ACK, .delay_us = delay, .ranges = 1, .range = { { first, last } } };
   enum dr_status status = recovery_ack (&b->r, &f, b->now, &result);
@@ -84,7 +84,7 @@ ack (struct bench *b, uint64_t first, uint64_t last, uint32_t delay)
 static void
 tick (struct bench *b)
 {
-  struct recovery_result result = { 0 };
+  struct recovery_result result = {};
   recovery_tick (&b->r, b->now, &result);
   settle (b, &result);
 }

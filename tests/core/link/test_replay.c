@@ -60,7 +60,7 @@ table (void **state)
     { 'F', LINK_NUMBER_MAX - REPLAY_WINDOW + 1 },
     { 'S', 10 * REPLAY_WINDOW },
   };
-  struct replay r = { 0 };
+  struct replay r = {};
   for (unsigned i = 0; i < sizeof step / sizeof step[0]; i++)
     {
       assert_int_equal (replay_fresh (&r, step[i].number), step[i].what != 'S');
@@ -95,7 +95,7 @@ jumps (void **state)
   for (unsigned i = 0; i < sizeof jump / sizeof *jump; i++)
     for (unsigned k = 0; k < sizeof place / sizeof *place; k++)
       {
-        struct replay r = { 0 };
+        struct replay r = {};
         uint64_t top = 4 * (uint64_t)REPLAY_WINDOW / 64 * 64 + place[k], now = top + jump[i];
         for (uint64_t n = 1; n <= top; n++)
           replay_mark (&r, n);
@@ -116,7 +116,7 @@ against_a_model (void **state)
 {
   for (uint64_t seed = 1; seed <= 20; seed++)
     {
-      struct replay r = { 0 };
+      struct replay r = {};
       static uint8_t marked[1 << 18];
       uint64_t random = seed, top = 0;
       memset (marked, 0, sizeof marked);

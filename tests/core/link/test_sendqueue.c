@@ -134,7 +134,7 @@ turns (void **state)
   struct bench b;
   struct frame f;
   struct fragment_list flying = { NULL, NULL };
-  unsigned count[5] = { 0 };
+  unsigned count[5] = {};
   begin (&b);
   for (unsigned i = 0; i < 4; i++)
     push (&b, i, 100000 + i);
@@ -234,7 +234,7 @@ receiver_bounds (void **state)
   struct frame f;
   struct fragment_list flying = { NULL, NULL };
   struct fragment *one;
-  uint64_t begun[200] = { 0 }, sum = 0, giants = 0, smalls = 0;
+  uint64_t begun[200] = {}, sum = 0, giants = 0, smalls = 0;
   begin (&b);
   for (unsigned i = 0; i < 3; i++)
     push (&b, 100 + i, 2 * ASSEMBLY);

@@ -268,7 +268,7 @@ static struct frame
 next_ack (struct session *s)
 {
   static uint8_t datagram[LINK_DATAGRAM_BYTES_MAX];
-  struct frame f = { 0 };
+  struct frame f = {};
   struct keypair ours = s->current;
   s->ack_now = true;
   s->unacked = 1;

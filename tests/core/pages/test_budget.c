@@ -37,7 +37,7 @@ struct seen
 static struct seen
 serve (struct harness *h, uint32_t silent)
 {
-  struct seen seen = { 0 };
+  struct seen seen = {};
   struct pages_action a;
   while (pages_next (h->pages, &a))
     {

@@ -115,7 +115,7 @@ hostile_peer (void **state)
   place_peer_up (p, now, 0, 1);
   for (unsigned i = 0; i < 100000; i++)
     {
-      uint8_t bytes[PLACE_MESSAGE_BYTES] = { 0 };
+      uint8_t bytes[PLACE_MESSAGE_BYTES] = {};
       struct place_message m;
       struct place_counts c;
       now += dr_random (&random) % 3000;
@@ -208,7 +208,7 @@ new_home (void)
   place_peer_up (p, 0, 0, 1);
   assert_int_equal (place_job (p, 0, 100), DR_OK);
   hears (p, 0, PLACE_OFFER, 100);
-  while (place_next (p, &(struct place_action){ 0 }))
+  while (place_next (p, &(struct place_action){}))
     continue;
   place_job_ended (p, 0, 100);
   return p;

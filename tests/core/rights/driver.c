@@ -222,7 +222,7 @@ got_root (struct node *n, const struct rights_action *a)
 static void
 root_wanted (struct node *n, const struct rights_action *a)
 {
-  struct outgoing o = { 0 };
+  struct outgoing o = {};
   struct kright k;
   struct wire_right r;
   right_make (&k, n->root, WIRE_SEND);

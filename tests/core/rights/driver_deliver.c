@@ -111,7 +111,7 @@ static struct kmsg *
 rebuild (struct node *n, const struct wire_message *w)
 {
   struct kmsg *m = calloc (1, sizeof *m);
-  uint8_t body[8 + BODY_WORDS * 8] = { 0 };
+  uint8_t body[8 + BODY_WORDS * 8] = {};
   size_t known = w->body.bytes < sizeof body ? w->body.bytes : sizeof body;
   if (known)
     memcpy (body, dr_slice_data (&w->body), known);

@@ -230,7 +230,7 @@ static inline uint64_t
 seal_of (enum peer peer)
 {
   struct rights_key key = key_of (peer);
-  return name_seal (node.rights, &(struct rights_secret){ 0 }, &key);
+  return name_seal (node.rights, &(struct rights_secret){}, &key);
 }
 
 /* Returns a right to the port HANDLE of PEER.  The port's secret is zero.  */

@@ -15,7 +15,7 @@
 static void
 requests_of_a_peer_that_takes_nothing_wait (void **state)
 {
-  struct world *w = run_new (1, &(struct run){ 0 });
+  struct world *w = run_new (1, &(struct run){});
   struct port *port = task_allocate (w, 0, 1);
   struct port *slow = run_pass (w, 0, 1, 1, port, MAKE_SEND);
   struct port *good = run_pass (w, 0, 1, 2, port, MAKE_SEND);
@@ -129,7 +129,7 @@ requests_without_a_reply_port_need_room_too (void **state)
 static void
 requests_are_no_answers (void **state)
 {
-  struct world *w = run_new (1, &(struct run){ 0 });
+  struct world *w = run_new (1, &(struct run){});
   struct rights_use use;
   int owner;
   world_settle (w);

@@ -35,7 +35,7 @@ return_marker (enum peer giver)
 static void
 a_holder_cannot_stop_the_arrival (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   begin_arrival (HONEST, HOSTILE);
   assert_int_equal (give_stuck_message (OTHER_PORT, 1), DR_OK);
   return_marker (HONEST);
@@ -47,14 +47,14 @@ a_holder_cannot_stop_the_arrival (void **state)
 static void
 a_holder_stops_nobody_after_the_arrival (void **state)
 {
-  struct rights_action carrier = { 0 };
-  begin ((struct rights_budget){ 0 });
+  struct rights_action carrier = {};
+  begin ((struct rights_budget){});
   begin_arrival (HONEST, HOSTILE);
   node.stopped = &carrier;
   return_marker (HONEST);
   node.stopped = NULL;
   assert_int_equal (give_stuck_message (OTHER_PORT, 1), DR_OK);
-  assert_int_equal (give_message (HONEST, &(struct desc){ 0 }, 0, 0), DR_OK);
+  assert_int_equal (give_message (HONEST, &(struct desc){}, 0, 0), DR_OK);
   rights_delivered (node.rights, node.now_us, carrier.ticket, RIGHTS_DELIVERED);
   act ();
   assert_int_equal (node.delivered, 1);
@@ -67,7 +67,7 @@ send_for_credits (void)
 {
   struct credit *credit = node.last[HONEST][FRAME_CREDIT].credits;
   credit->messages = 0;
-  assert_int_equal (give_message (HONEST, &(struct desc){ 0 }, 0, 0), DR_OK);
+  assert_int_equal (give_message (HONEST, &(struct desc){}, 0, 0), DR_OK);
   node.now_us += node.config.credit_us;
   rights_tick (node.rights, node.now_us);
   act ();
@@ -109,7 +109,7 @@ a_silent_giver_ends_no_holders_session (void **state)
 static void
 a_former_home_node_keeps_its_window_for_our_marker (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   hold_port_from_third_node ();
   begin_arrival (HOSTILE, HONEST);
   unsigned credits = 0;
@@ -139,7 +139,7 @@ check_port_ends_with_session (void)
 static void
 a_port_is_lost_with_its_queue (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   begin_arrival (HONEST, HOSTILE);
   check_port_ends_with_session ();
 }
@@ -168,7 +168,7 @@ static void
 a_port_is_lost_with_a_part_of_its_queue (void **state)
 {
   enum { CARRIER_PORT = 9 };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc right = port_of (HONEST, PORT, WIRE_SEND);
   assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
   hold_by_old_route (OTHER_PORT);
@@ -183,7 +183,7 @@ a_port_is_lost_with_a_part_of_its_queue (void **state)
 static void
 begin_arrival_beside_route (void)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   hold_by_old_route (PORT);
   node.delivered = 0;
   begin_arrival (HONEST, HOSTILE);
@@ -238,7 +238,7 @@ reveal_a_secret (void)
   enum { MOVING_NAME = 50 };
   struct desc dest = port_of (HOSTILE, OTHER_PORT, WIRE_SEND);
   assert_int_equal (give_message (HOSTILE, &dest, 0, 0), DR_OK);
-  send_receive_right_to (node.reply_proxy, MOVING_NAME, (struct wire_receive){ 0 });
+  send_receive_right_to (node.reply_proxy, MOVING_NAME, (struct wire_receive){});
   return port_by_name (node.rights, MOVING_NAME)->secret;
 }
 
@@ -249,7 +249,7 @@ a_ports_secret_tells_no_token (void **state)
 {
   enum { FORGERIES = 20 };
   static const struct rights_key nobody;
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc right = port_of (HONEST, PORT, WIRE_SEND);
   struct desc forged[4] = { [1] = port_of (HONEST, PORT, WIRE_RECEIVE) };
   struct rights_secret secret = reveal_a_secret ();
@@ -274,7 +274,7 @@ a_ports_secret_tells_no_token (void **state)
 static void
 check_arrival_outlasts (enum peer giver, enum peer leaver)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc right = port_of (HONEST, PORT, WIRE_SEND);
   struct desc slots[4] = { [1] = port_of (HONEST, PORT, WIRE_RECEIVE) };
   assert_int_equal (give_message (HONEST, &right, 0, 0), DR_OK);
@@ -314,8 +314,8 @@ weak_hash (const struct rights_secret *key, const void *data, size_t bytes,
 static void
 two_secrets_with_one_seal_are_no_fault (void **state)
 {
-  struct rights_action delivery = { 0 };
-  begin ((struct rights_budget){ 0 });
+  struct rights_action delivery = {};
+  begin ((struct rights_budget){});
   node.rights->config.hash = weak_hash;
   struct desc slots[7] = {
     [1] = port_of (HOSTILE, PORT, WIRE_RECEIVE), [2] = port_of (HOSTILE, PORT, WIRE_RECEIVE)
@@ -335,7 +335,7 @@ two_secrets_with_one_seal_are_no_fault (void **state)
 static void
 a_port_beyond_the_limit_arrives_dead (void **state)
 {
-  struct rights_action delivery = { 0 };
+  struct rights_action delivery = {};
   begin ((struct rights_budget){ .ports_held_max = 1 });
   struct desc slots[4] = { [1] = port_of (HONEST, PORT, WIRE_RECEIVE) };
   slots[1].senders = true;
@@ -355,7 +355,7 @@ static void
 a_port_that_is_not_accepted_ends (void **state)
 {
   enum { NAME = 500 };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc dest = port_of (HONEST, PORT, WIRE_SEND);
   assert_int_equal (give_message (HONEST, &dest, 0, 0), DR_OK);
   send_receive_right_to (node.reply_proxy, NAME, (struct wire_receive){ .senders = true });
@@ -374,7 +374,7 @@ a_port_that_is_not_accepted_ends (void **state)
 static void
 a_naming_may_overtake_forget (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc right = port_of (HONEST, PORT, WIRE_SEND);
   assert_int_equal (give_frame (HONEST, (struct frame){ .type = FRAME_DEAD, .handle = PORT }),
                     DR_OK);
@@ -393,7 +393,7 @@ a_naming_may_overtake_forget (void **state)
 static void
 a_right_beyond_the_limit_of_claims_arrives_dead (void **state)
 {
-  struct rights_action delivery = { 0 };
+  struct rights_action delivery = {};
   begin ((struct rights_budget){ .ports_named_max = 1 });
   struct desc slots[3] = { [1] = passed_on (THIRD, 1), [2] = passed_on (THIRD, 2) };
   struct frame claimed = { .type = FRAME_CLAIMED,

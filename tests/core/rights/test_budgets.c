@@ -11,7 +11,7 @@ frames_behind_a_message_that_waits (void **state)
 {
   enum { MARKERS = 30000, PORTS = 10000 };
   clock_t limit = clock () + 2 * CLOCKS_PER_SEC;
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct frame flush = { .type = FRAME_FLUSH, .handle = node.root };
   assert_int_equal (give_stuck_message (5, WIRE_RIGHTS_MAX), DR_OK);
   for (int i = 0; i < MARKERS; i++)
@@ -64,7 +64,7 @@ static void
 dead_ports_in_messages_that_wait (void **state)
 {
   enum { BUDGET_BYTES = 1 << 20, RIGHTS = 100 };
-  struct desc slots[1 + RIGHTS] = { 0 };
+  struct desc slots[1 + RIGHTS] = {};
   uint64_t handle = 10;
   begin ((struct rights_budget){ .waiting_bytes_max = BUDGET_BYTES });
   assert_int_equal (give_stuck_message (5, 1), DR_OK);
@@ -108,7 +108,7 @@ one_port_in_many_slots (void **state)
 static void
 many_rights_fill_the_window (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc *slots = calloc (1 + WIRE_RIGHTS_MAX, sizeof *slots);
   for (uint32_t i = 0; i <= WIRE_RIGHTS_MAX; i++)
     slots[i] = port_of (HONEST, 5, WIRE_SEND);
@@ -144,7 +144,7 @@ claims_that_end_one_by_one (void **state)
 {
   enum { RIGHTS = 500 };
   static struct desc slots[1 + RIGHTS];
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   for (uint32_t i = 1; i <= RIGHTS; i++)
     slots[i] = passed_on (STRANGER, i);
   assert_int_equal (give_message (HOSTILE, slots, RIGHTS, 0), DR_OK);
@@ -168,7 +168,7 @@ rights_of_many_unknown_nodes (void **state)
 {
   static struct desc slots[1 + WIRE_RIGHTS_MAX];
   clock_t limit = clock () + 2 * CLOCKS_PER_SEC;
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   for (uint32_t i = 1; i <= WIRE_RIGHTS_MAX; i++)
     {
       slots[i] = passed_on (STRANGER, i);
@@ -212,7 +212,7 @@ long_requests_take_turns_in_a_crowded_session (void **state)
   enum { FIRST, SECOND, THIRD_PORT, PORTS, HANDLE = 5, LONG_BYTES = RIGHTS_SHORT_BYTES + 8 };
   uint32_t proxy[PORTS];
   struct rights_action a;
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   for (int i = 0; i < PORTS; i++)
     {
       struct desc right = port_of (HONEST, HANDLE + i, WIRE_SEND);
@@ -257,7 +257,7 @@ static void
 a_message_that_is_longer_than_the_budget (void **state)
 {
   enum { BUDGET_BYTES = 100000, RIGHTS = 10000 };
-  struct desc none = { 0 };
+  struct desc none = {};
   struct rights_action stopped;
   begin ((struct rights_budget){ .waiting_bytes_max = BUDGET_BYTES });
   struct frame flush = { .type = FRAME_FLUSH, .handle = node.root };
@@ -337,8 +337,8 @@ messages_in_ports_that_wait (void **state)
 {
   enum { MESSAGES = 10 };
   struct rights_action stopped;
-  struct desc none = { 0 };
-  begin ((struct rights_budget){ 0 });
+  struct desc none = {};
+  begin ((struct rights_budget){});
   node.stopped = &stopped;
   assert_int_equal (give_message (HONEST, &none, 0, 0), DR_OK);
   node.stopped = NULL;
@@ -376,7 +376,7 @@ send_receive_right (uint64_t handle, struct desc *right)
   struct desc slots[4]
       = { port_of (HOSTILE, 1, WIRE_SEND), port_of (HOSTILE, handle, WIRE_RECEIVE) };
   assert_int_equal (give_message (HOSTILE, slots, 1, 1), DR_OK);
-  send_receive_right_to (node.reply_proxy, node.closed_name, (struct wire_receive){ 0 });
+  send_receive_right_to (node.reply_proxy, node.closed_name, (struct wire_receive){});
   *right = slots[1];
   return node.last[HOSTILE][FRAME_ACCEPT].handle;
 }
@@ -386,11 +386,11 @@ send_receive_right (uint64_t handle, struct desc *right)
 static void
 close_ring (unsigned ports, bool wanted_back)
 {
-  struct desc right[3], slots[4] = { 0 }, none = { 0 };
+  struct desc right[3], slots[4] = {}, none = {};
   uint64_t handle[3];
   struct rights_counts counts;
   struct rights_action stopped;
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   for (unsigned i = 0; i < ports; i++)
     handle[i] = send_receive_right (10 + i, &right[i]);
   /* The peer uses us as its relay, and the proxies are full.  So its next messages wait until
@@ -487,10 +487,10 @@ long_descriptors_of_one_port (void **state)
 static void
 others_pass_a_peer_that_rests (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   rights_rest (node.rights, node.session[HOSTILE]);
-  assert_int_equal (give_message (HOSTILE, &(struct desc){ 0 }, 0, 0), DR_OK);
-  assert_int_equal (give_message (HONEST, &(struct desc){ 0 }, 0, 0), DR_OK);
+  assert_int_equal (give_message (HOSTILE, &(struct desc){}, 0, 0), DR_OK);
+  assert_int_equal (give_message (HONEST, &(struct desc){}, 0, 0), DR_OK);
   assert_int_equal (node.delivered, 1);
   rights_end_rest (node.rights);
   act ();
@@ -502,7 +502,7 @@ others_pass_a_peer_that_rests (void **state)
 static void
 a_message_for_a_dead_port_rests (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc slots[4]
       = { [1] = port_of (HOSTILE, 5, WIRE_RECEIVE), [3] = port_of (HOSTILE, 6, WIRE_SEND_ONCE) };
   rights_local_dead (node.rights, node.now_us, ROOT_NAME);

@@ -57,7 +57,7 @@ refuse_to_relay (void)
 static void
 a_new_reference_postpones_forget (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct frame release = { .type = FRAME_RELEASE, .handle = disowned_handle (), .count = 1 };
   node.in_datagram = true;
   assert_int_equal (give_frame (HOSTILE, release), DR_OK);
@@ -80,7 +80,7 @@ static void
 an_answered_claim_is_named_twice (void **state)
 {
   struct location at = location_of (STRANGER);
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct session *s = session_find (node.rights, node.session[HOSTILE]);
   claim_start (node.rights, claim_new (node.rights, s, HANDOFF, &at), NULL, node.root);
   act ();
@@ -101,7 +101,7 @@ is_at_fault (enum peer peer)
 static void
 a_late_fault_shows_without_another_frame (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct frame too_many = { .type = FRAME_RELEASE, .handle = node.root, .count = 2 };
   assert_int_equal (name_handoff (node.root, 1), DR_OK);
   assert_int_equal (give_frame (HOSTILE, too_many), DR_OK);

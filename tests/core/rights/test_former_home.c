@@ -67,8 +67,8 @@ return_marker (enum peer peer)
 static void
 a_forged_right_arrives_dead (void **state)
 {
-  struct rights_action delivery = { 0 };
-  begin ((struct rights_budget){ 0 });
+  struct rights_action delivery = {};
+  begin ((struct rights_budget){});
   uint32_t proxy = hold_port ();
   node.stopped = &delivery;
   give_receive_right (HOSTILE);
@@ -85,7 +85,7 @@ a_forged_right_arrives_dead (void **state)
 static void
 a_forged_right_is_destroyed (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t proxy = hold_port ();
   give_receive_right_to_nobody (HOSTILE);
   check_port_is_at_home (proxy);
@@ -95,7 +95,7 @@ a_forged_right_is_destroyed (void **state)
 static void
 a_true_right_is_destroyed (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   hold_port ();
   give_receive_right_to_nobody (THIRD);
   return_marker (THIRD);
@@ -119,7 +119,7 @@ static void
 the_forger_declares_its_route_dead (void **state)
 {
   struct frame dead = { .type = FRAME_DEAD, .handle = FALSE_HANDLE };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t proxy = hold_port ();
   forge_with_second_route ();
   assert_int_equal (give_frame (HOSTILE, dead), DR_OK);
@@ -130,7 +130,7 @@ the_forger_declares_its_route_dead (void **state)
 static void
 the_forger_ends_its_session (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t proxy = hold_port ();
   forge_with_second_route ();
   meet (HOSTILE);
@@ -141,8 +141,8 @@ the_forger_ends_its_session (void **state)
 static void
 the_true_right_follows_the_forged_one (void **state)
 {
-  struct rights_action delivery = { 0 };
-  begin ((struct rights_budget){ 0 });
+  struct rights_action delivery = {};
+  begin ((struct rights_budget){});
   uint32_t proxy = hold_port ();
   give_receive_right (HOSTILE);
   give_receive_right (HONEST);
@@ -159,8 +159,8 @@ the_true_right_follows_the_forged_one (void **state)
 static void
 a_forgers_last_message_holds_up_nobody (void **state)
 {
-  struct desc no_reply = { 0 };
-  begin ((struct rights_budget){ 0 });
+  struct desc no_reply = {};
+  begin ((struct rights_budget){});
   uint32_t proxy = hold_port ();
   give_receive_right (HOSTILE);
   meet (HOSTILE);
@@ -175,8 +175,8 @@ a_forgers_last_message_holds_up_nobody (void **state)
 static void
 a_second_receive_right_is_no_fault (void **state)
 {
-  struct rights_action delivery = { 0 };
-  begin ((struct rights_budget){ 0 });
+  struct rights_action delivery = {};
+  begin ((struct rights_budget){});
   give_receive_right (HOSTILE);
   node.stopped = &delivery;
   give_receive_right (THIRD);
@@ -194,9 +194,9 @@ a_second_receive_right_is_no_fault (void **state)
 static void
 a_forger_cannot_notify (void **state)
 {
-  struct rights_action delivery = { 0 };
-  struct desc no_reply = { 0 };
-  begin ((struct rights_budget){ 0 });
+  struct rights_action delivery = {};
+  struct desc no_reply = {};
+  begin ((struct rights_budget){});
   uint32_t proxy = hold_port ();
   give_receive_right_to_nobody (HOSTILE);
   node.root = node.last[HOSTILE][FRAME_ACCEPT].handle;
@@ -213,7 +213,7 @@ a_forger_cannot_notify (void **state)
 static void
 our_marker_is_not_forged (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t proxy = hold_port ();
   give_receive_right (HOSTILE);
   struct frame marker = node.last[HONEST][FRAME_FLUSH];
@@ -229,7 +229,7 @@ our_marker_is_not_forged (void **state)
 static void
 receive_rights_that_do_not_fit_their_message (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc right = port_of (HOSTILE, HANDLE, WIRE_RECEIVE);
   struct desc twice[7] = { [1] = right, [2] = right }, as_reply[3] = { right };
   assert_int_equal (give_message (HOSTILE, twice, 2, 2), DR_PEER_FAULT);
@@ -244,7 +244,7 @@ receive_rights_that_do_not_fit_their_message (void **state)
 static uint64_t
 begin_as_home (void)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   give_receive_right (HONEST);
   return node.last[HONEST][FRAME_ACCEPT].handle;
 }
@@ -262,7 +262,7 @@ send_with_request (enum peer peer, struct wire_right no_senders)
 static void
 send_receive_right (enum peer peer)
 {
-  send_with_request (peer, (struct wire_right){ 0 });
+  send_with_request (peer, (struct wire_right){});
 }
 
 static void
@@ -287,7 +287,7 @@ give_empty (enum peer peer, uint64_t handle)
 {
   uint64_t root = node.root;
   node.root = handle;
-  assert_int_equal (give_message (peer, &(struct desc){ 0 }, 0, 0), DR_OK);
+  assert_int_equal (give_message (peer, &(struct desc){}, 0, 0), DR_OK);
   node.root = root;
 }
 
@@ -315,7 +315,7 @@ visit (enum peer peer)
 static bool
 end_with_marker (enum peer route, enum peer peer, uint64_t source)
 {
-  struct rights_action delivery = { 0 };
+  struct rights_action delivery = {};
   struct frame marker = node.last[route][FRAME_FLUSH];
   marker.handle = node.last[peer][FRAME_ACCEPT].handle;
   node.stopped = &delivery;
@@ -455,7 +455,7 @@ only_the_new_home_node_accepts (void **state)
 static void
 a_holder_cannot_notify (void **state)
 {
-  struct rights_action delivery = { 0 };
+  struct rights_action delivery = {};
   uint64_t handle = begin_as_home ();
   hand_to_hostile (HONEST, handle);
   node.stopped = &delivery;
@@ -483,7 +483,7 @@ move_root (void)
 static void
 a_confined_peer_does_not_learn_the_new_home (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   rights_session_confine (node.rights, node.session[HOSTILE]);
   move_root ();
   assert_int_equal (node.sent[HOSTILE][FRAME_MOVED], 1);
@@ -495,7 +495,7 @@ a_confined_peer_does_not_learn_the_new_home (void **state)
 static void
 a_holder_that_stays_is_told_again (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct frame release = { .type = FRAME_RELEASE, .handle = node.root, .count = 1 };
   assert_int_equal (give_frame (HONEST, (struct frame){ .type = FRAME_GET_ROOT }), DR_OK);
   move_root ();
@@ -520,7 +520,7 @@ a_silent_holder_is_told_later (void **state)
 static void
 a_message_for_the_relay_does_not_pass_the_old_queue (void **state)
 {
-  struct rights_action relayed = { 0 };
+  struct rights_action relayed = {};
   uint64_t handle = begin_as_home ();
   send_receive_right (THIRD);
   give_accept (THIRD);

@@ -7,7 +7,7 @@
 static void
 a_hand_off_that_is_repeated (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc right = passed_on (HONEST, 7);
   assert_int_equal (give_message (HOSTILE, &right, 0, 0), DR_OK);
   meet (HOSTILE);
@@ -36,7 +36,7 @@ give_grant (enum peer granter, enum peer claimant, uint64_t handoff)
 static void
 a_hand_off_gains_no_trust (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   rights_session_trust (node.rights, node.session[HOSTILE], RIGHTS_TRUST_USUAL);
   rights_session_trust (node.rights, node.session[THIRD], RIGHTS_TRUST_USUAL);
   assert_false (give_grant (HOSTILE, HONEST, 1) || give_claim (HONEST, HOSTILE, 1));
@@ -60,7 +60,7 @@ a_right_that_comes_back_gains_no_trust (void **state)
 {
   for (enum rights_trust trust = RIGHTS_TRUST_NONE; trust <= RIGHTS_TRUST_FULL; trust++)
     {
-      begin ((struct rights_budget){ 0 });
+      begin ((struct rights_budget){});
       struct desc right = passed_on (HOSTILE, 7);
       struct frame back = { .type = FRAME_CLAIMED_BACK,
                             .handle = 5,
@@ -68,7 +68,7 @@ a_right_that_comes_back_gains_no_trust (void **state)
                             .key = key_of (HONEST),
                             .id = 7,
                             .identity = port_of (HOSTILE, 5, WIRE_SEND).identity };
-      struct rights_action delivery = { 0 };
+      struct rights_action delivery = {};
       node.stopped = &delivery;
       rights_session_trust (node.rights, node.session[HOSTILE], trust);
       assert_false (give_message (HONEST, &right, 0, 0) || give_frame (HOSTILE, back));
@@ -130,7 +130,7 @@ a_relay_for_a_peer_at_its_limit (void **state)
 static void
 a_claim_that_was_never_made (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct frame done = { .type = FRAME_DONE, .id = hand_off (HONEST, HOSTILE), .flag = true };
   assert_int_equal (give_frame (HOSTILE, done), DR_OK);
   assert_int_equal (node.sent[HONEST][FRAME_UNGRANT], 1);
@@ -147,7 +147,7 @@ give_moved (uint64_t handle, enum peer home)
 static void
 a_send_once_right_that_moves (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc right = port_of (HOSTILE, 5, WIRE_SEND_ONCE);
   assert_int_equal (give_message (HOSTILE, &right, 0, 0), DR_OK);
   assert_int_equal (give_moved (5, HONEST), DR_PEER_FAULT);
@@ -160,7 +160,7 @@ a_send_once_right_that_moves (void **state)
 static void
 a_port_that_moves_to_its_relay (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc right = port_of (HOSTILE, 5, WIRE_SEND), relayed = port_of (HONEST, 6, WIRE_SEND);
   struct frame claimed = {
     .type = FRAME_CLAIMED, .handle = 6, .key = key_of (HOSTILE), .id = 7, .identity = right.identity
@@ -179,7 +179,7 @@ a_port_that_moves_to_its_relay (void **state)
 static void
 a_port_that_becomes_an_entrusted_one (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc right = port_of (HOSTILE, 5, WIRE_SEND);
   struct frame answer = { .type = FRAME_ENTRUSTED,
                           .handle = 6,
@@ -199,7 +199,7 @@ a_grant_is_for_one_node_and_one_session (void **state)
 {
   struct frame stale
       = { .type = FRAME_CLAIM, .key = key_of (HONEST), .count = SESSION_NUMBER - 1, .id = 1 };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   assert_false (give_grant (HONEST, THIRD, 1) || give_claim (HOSTILE, HONEST, 1));
   assert_int_equal (give_frame (THIRD, stale), DR_OK);
   assert_int_equal (node.sent[HOSTILE][FRAME_CLAIM_FAILED], 1);
@@ -212,14 +212,14 @@ a_grant_is_for_one_node_and_one_session (void **state)
 static void
 a_port_that_was_given_back_is_out_of_reach (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct frame release = { .type = FRAME_RELEASE, .handle = node.root, .count = 1 };
   struct desc yours = { .kind = DESC_YOURS, .disposition = WIRE_SEND, .handle = node.root };
   struct desc slots[4] = { [1] = port_of (HOSTILE, 5, WIRE_RECEIVE) };
   assert_false (give_message (HOSTILE, slots, 1, 1) || give_frame (HOSTILE, release));
   assert_int_equal (give_grant (HOSTILE, THIRD, 1), DR_PEER_FAULT);
   node.root = node.last[HOSTILE][FRAME_ACCEPT].handle;
-  assert_int_equal (give_message (HOSTILE, &(struct desc){ 0 }, 0, 0), DR_OK);
+  assert_int_equal (give_message (HOSTILE, &(struct desc){}, 0, 0), DR_OK);
   assert_int_equal (give_message (HOSTILE, &yours, 0, 0), DR_PEER_FAULT);
   end ();
 }
@@ -229,7 +229,7 @@ static void
 a_claim_outlasts_its_session (void **state)
 {
   struct desc right = passed_on (HONEST, 7);
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   assert_int_equal (give_message (THIRD, &right, 0, 0), DR_OK);
   rights_session_down (node.rights, node.now_us, node.session[HONEST]);
   act ();
@@ -243,7 +243,7 @@ only_the_home_node_answers_a_claim (void **state)
 {
   struct frame refused = { .type = FRAME_CLAIM_REFUSED, .key = key_of (THIRD), .id = 7 };
   struct desc right = passed_on (HONEST, 7);
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   assert_int_equal (give_message (THIRD, &right, 0, 0), DR_OK);
   assert_int_equal (give_frame (HOSTILE, refused), DR_PEER_FAULT);
   assert_int_equal (give_frame (HONEST, refused), DR_OK);
@@ -255,7 +255,7 @@ only_the_home_node_answers_a_claim (void **state)
 static void
 only_its_receiver_ends_a_hand_off (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct frame relay = { .type = FRAME_RELAY, .id = hand_off (HONEST, THIRD) };
   assert_int_equal (give_frame (HOSTILE, relay), DR_PEER_FAULT);
   end ();
@@ -284,7 +284,7 @@ only_the_home_node_confirms_a_returned_right (void **state)
 {
   enum { TICKETS_MAX = 20 };
   unsigned taken = 0;
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t proxy = hold_port (HONEST);
   send_right (proxy, proxy);
   for (struct frame f = { .type = FRAME_TAKEN }; f.id < TICKETS_MAX; f.id++)
@@ -309,7 +309,7 @@ relay_for (enum peer holder, enum peer home)
 static void
 a_relay_keeps_its_name_for_a_port (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   relay_for (THIRD, HONEST);
   send_right (hold_port (THIRD), hold_port (HONEST));
   assert_int_equal (node.sent[THIRD][FRAME_MESSAGE], 2);
@@ -320,7 +320,7 @@ a_relay_keeps_its_name_for_a_port (void **state)
 static void
 only_the_next_node_answers_a_passed_marker (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct frame marker = { .type = FRAME_FLUSH, .handle = relay_for (THIRD, HONEST) };
   assert_int_equal (give_frame (THIRD, marker), DR_OK);
   struct frame answer = { .type = FRAME_FLUSHED, .id = node.last[HONEST][FRAME_FLUSH].count };
@@ -334,7 +334,7 @@ only_the_next_node_answers_a_passed_marker (void **state)
 static void
 a_confined_peer_gets_no_grant (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   rights_session_confine (node.rights, node.session[HOSTILE]);
   send_right (hold_port (HOSTILE), hold_port (HONEST));
   assert_int_equal (node.sent[HOSTILE][FRAME_MESSAGE], 1);
@@ -362,7 +362,7 @@ static void
 a_former_route_cannot_move_the_port (void **state)
 {
   struct frame moved = { .type = FRAME_MOVED, .handle = 5, .id = 8, .at = location_of (THIRD) };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct frame claimed = { .type = FRAME_CLAIMED,
                            .handle = 6,
                            .key = key_of (HOSTILE),
@@ -397,11 +397,11 @@ a_fault_behind_a_claim_ends_the_session (void **state)
 {
   struct desc right = passed_on (HONEST, 7);
   struct frame failed = { .type = FRAME_CLAIM_FAILED, .key = key_of (HOSTILE), .id = 7 };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct frame release = { .type = FRAME_RELEASE, .handle = node.root, .count = 2 };
   assert_false (give_message (HOSTILE, &right, 0, 0) || give_frame (HOSTILE, release));
   assert_int_equal (give_frame (HONEST, failed), DR_OK);
-  assert_int_equal (give_message (HOSTILE, &(struct desc){ 0 }, 0, 0), DR_PEER_FAULT);
+  assert_int_equal (give_message (HOSTILE, &(struct desc){}, 0, 0), DR_PEER_FAULT);
   end ();
 }
 
@@ -410,7 +410,7 @@ static void
 requests_for_the_root_without_end (void **state)
 {
   enum { REQUESTS = 1000 };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   for (int i = 0; i < REQUESTS; i++)
     assert_int_equal (give_frame (HOSTILE, (struct frame){ .type = FRAME_GET_ROOT }), DR_OK);
   assert_in_range (node.dropped, REQUESTS / 2, REQUESTS);
@@ -421,7 +421,7 @@ requests_for_the_root_without_end (void **state)
 static void
 a_handed_off_port_becomes_a_send_once_right (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   hand_off (HOSTILE, HONEST);
   rights_abandon (node.rights, node.now_us, hold_port (HOSTILE));
   struct desc once = port_of (HOSTILE, 5, WIRE_SEND_ONCE);

@@ -50,7 +50,7 @@ give_frame (struct world *w, int node, const struct frame *f)
 static void
 random_bytes (void **state)
 {
-  struct world *w = run_new (1, &(struct run){ 0 });
+  struct world *w = run_new (1, &(struct run){});
   w->hostile = 1;
   unsigned refused = 0;
   for (int i = 0; i < 30000; i++)
@@ -91,7 +91,7 @@ message_for (uint64_t handle, uint8_t *to)
 static void
 what_was_not_given (void **state)
 {
-  struct world *w = run_new (1, &(struct run){ 0 });
+  struct world *w = run_new (1, &(struct run){});
   struct rights *r = w->nodes[0].rights;
   struct rights_counts before, after;
   uint8_t bytes[FRAME_CONTROL_BYTES_MAX];
@@ -145,7 +145,7 @@ what_was_not_given (void **state)
 static void
 claims_of_what_was_not_granted (void **state)
 {
-  struct world *w = run_new (1, &(struct run){ 0 });
+  struct world *w = run_new (1, &(struct run){});
   struct rights *r = w->nodes[0].rights;
   struct rights_counts before, after;
   struct frame claim = { .type = FRAME_CLAIM, .id = 500 }, grant = { .type = FRAME_GRANT };
@@ -203,8 +203,8 @@ lies_about_a_port_that_it_holds (void **state)
   for (int i = 0; i < 4; i++)
     {
       enum lie lie = i / 2;
-      struct world *w = run_new (1, &(struct run){ 0 });
-      struct identity known = { 0 };
+      struct world *w = run_new (1, &(struct run){});
+      struct identity known = {};
       uint8_t bytes[FRAME_CONTROL_BYTES_MAX];
       uint64_t root = 0;
       world_settle (w);
@@ -282,7 +282,7 @@ more_bytes_than_the_budget_allows (void **state)
 static void
 a_request_for_a_port_given_back (void **state)
 {
-  struct world *w = run_new (1, &(struct run){ 0 });
+  struct world *w = run_new (1, &(struct run){});
   struct port *port = w->nodes[0].root;
   struct frame f = { .type = FRAME_RELEASE, .count = 1 };
   uint8_t bytes[FRAME_CONTROL_BYTES_MAX];
@@ -342,7 +342,7 @@ receive_all (struct world *w)
 static void
 a_receive_right_that_never_arrives (void **state)
 {
-  struct world *w = run_new (1, &(struct run){ 0 });
+  struct world *w = run_new (1, &(struct run){});
   uint8_t bytes[2 * FRAME_CONTROL_BYTES_MAX];
   uint64_t root = 0;
   int task = 0;
@@ -380,7 +380,7 @@ a_receive_right_that_never_arrives (void **state)
 static void
 roots_without_end (void **state)
 {
-  struct world *w = run_new (1, &(struct run){ 0 });
+  struct world *w = run_new (1, &(struct run){});
   struct rights *r = w->nodes[0].rights;
   struct wire_right none = { .disposition = WIRE_SEND };
   struct frame f = { .type = FRAME_GET_ROOT, .id = 1000 };
@@ -453,7 +453,7 @@ rights_that_are_never_confirmed (void **state)
 static void
 one_port_by_many_handles (void **state)
 {
-  struct world *w = run_new (1, &(struct run){ 0 });
+  struct world *w = run_new (1, &(struct run){});
   struct desc d = { .kind = DESC_MINE_FOREIGN, .disposition = WIRE_SEND, .handle = 7777 };
   uint8_t bytes[FRAME_CONTROL_BYTES_MAX];
   uint64_t root = 0;

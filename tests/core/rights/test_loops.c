@@ -54,7 +54,7 @@ give_hops (enum peer peer, uint64_t handle, uint64_t count)
 static void
 a_loop_ends_its_port (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t handle = become_relay ();
   assert_int_equal (node.sent[HONEST][FRAME_HOPS], 0);
   follow_to_honest_peer ();
@@ -77,7 +77,7 @@ a_loop_ends_its_port (void **state)
 static void
 only_the_route_is_believed (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   become_relay ();
   struct desc second = { .kind = DESC_MINE_FOREIGN,
                          .disposition = WIRE_SEND,
@@ -97,7 +97,7 @@ only_the_route_is_believed (void **state)
 static void
 hops_do_not_pile_up_for_a_slow_holder (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   become_relay ();
   rights_session_blocked (node.rights, node.session[HONEST], true);
   for (unsigned count = LOOP_HOPS - 1; count > 0; count--)
@@ -114,7 +114,7 @@ hops_do_not_pile_up_for_a_slow_holder (void **state)
 static void
 a_new_route_voids_the_old_count (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   become_relay ();
   rights_session_blocked (node.rights, node.session[HONEST], true);
   assert_int_equal (give_hops (HOSTILE, HANDLE, LOOP_HOPS - 1), DR_OK);
@@ -129,7 +129,7 @@ a_new_route_voids_the_old_count (void **state)
 static void
 a_doubtful_right_does_not_outlast_its_giver (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   become_relay ();
   follow_to_honest_peer ();
   const struct port *port = port_by_name (node.rights, PORT_NAME);

@@ -30,7 +30,7 @@ send_and_settle (struct world *w, struct port *port)
 static void
 run_world (uint64_t seed)
 {
-  struct world *w = run_new (seed, &(struct run){ 0 });
+  struct world *w = run_new (seed, &(struct run){});
   struct port *port = task_allocate (w, OLD_HOME, 1), *root = w->nodes[NEW_HOME].root;
   struct port *held = run_pass (w, OLD_HOME, 1, SENDER, port, MAKE_SEND);
   struct kmsg *carrier = kmsg_new (w, OLD_HOME, 1);

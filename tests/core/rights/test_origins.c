@@ -16,7 +16,7 @@ seems_moved (struct desc right)
 static void
 moves_are_seen (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc lent = port_of (HOSTILE, 1, WIRE_SEND), returned = port_of (HONEST, 2, WIRE_SEND);
   lent.kind = returned.kind = DESC_MINE_FOREIGN;
   returned.handle = OTHER_HANDLE;
@@ -32,7 +32,7 @@ moves_are_seen (void **state)
 static void
 a_relay_tells_every_holder (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t handoff = hand_off (THIRD, HOSTILE);
   assert_int_equal (give_frame (HOSTILE, (struct frame){ .type = FRAME_RELAY, .id = handoff }),
                     DR_OK);
@@ -62,7 +62,7 @@ guess_handles (bool named)
 {
   for (uint64_t guess = 1; guess < 8; guess++)
     {
-      begin ((struct rights_budget){ 0 });
+      begin ((struct rights_budget){});
       struct desc right = port_of (HOSTILE, HANDLE, WIRE_SEND);
       struct desc slots[4] = { [1] = port_of (HOSTILE, HANDLE, WIRE_RECEIVE) };
       slots[1].identity = (struct identity){ key_of (SELF), 0, guess };

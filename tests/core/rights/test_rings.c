@@ -70,7 +70,7 @@ give_outer_hops (uint64_t count)
 static void
 a_ring_of_waiting_rights_ends (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t inner = move_here (INNER, relay_outer ());
   /* OUTER waits at INNER on the other side, so each HOPS comes back.  */
   for (unsigned count = 1; count < LOOP_HOPS; count += 2)
@@ -88,7 +88,7 @@ a_ring_of_waiting_rights_ends (void **state)
 static void
 an_ordinary_move_causes_no_hops (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t inner = move_here (INNER, node.root);
   step ();
   return_marker (inner);
@@ -102,7 +102,7 @@ an_ordinary_move_causes_no_hops (void **state)
 static void
 hops_reach_a_right_in_the_queue_of_a_proxy (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t inner = move_here (INNER, relay_outer ());
   return_marker (inner);
   uint64_t innermost = move_here (SECOND_INNER, inner);
@@ -121,7 +121,7 @@ hops_reach_a_right_in_the_queue_of_a_proxy (void **state)
 static void
 a_ring_through_the_kernel_is_not_delivered (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t inner = move_here (INNER, relay_outer ());
   return_marker (inner);
   give_receive_right (HOSTILE, inner, port_of (HONEST, OUTER, WIRE_RECEIVE));
@@ -133,7 +133,7 @@ a_ring_through_the_kernel_is_not_delivered (void **state)
 static void
 a_task_can_unpack_its_ports (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t outer = move_here (OUTER, node.root);
   struct frame marker = node.last[HOSTILE][FRAME_FLUSH];
   uint64_t inner = move_here (INNER, outer);
@@ -155,7 +155,7 @@ a_task_can_unpack_its_ports (void **state)
 static void
 a_forged_right_passes_hops_only_to_its_giver (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t outer = relay_outer ();
   move_here (INNER, outer);
   step ();
@@ -174,7 +174,7 @@ a_forged_right_passes_hops_only_to_its_giver (void **state)
 static void
 a_copy_does_not_wait_for_ever (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc dest = port_of (HONEST, OUTER, WIRE_SEND);
   assert_int_equal (give_message (HONEST, &dest, 0, 0), DR_OK);
   uint32_t next_node = node.reply_proxy;
@@ -203,7 +203,7 @@ the_answer_to_a_query_follows_the_accept (void **state)
   struct frame query = { .type = FRAME_ACCEPT_QUERY, .handle = INNER, .id = 1 };
   struct rights_action a;
 
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   node.in_datagram = true;
   move_here (INNER, node.root);
   assert_int_equal (give_frame (HOSTILE, query), DR_OK);
@@ -222,7 +222,7 @@ the_answer_to_a_query_follows_the_accept (void **state)
 static void
 a_restricted_peer_gets_no_spare (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc right = port_of (HOSTILE, INNER, WIRE_RECEIVE);
   right.send_onces = 2;
   give_receive_right (HOSTILE, node.root, right);
@@ -245,7 +245,7 @@ ports_inside_a_proxy_have_a_budget (void **state)
 {
   struct rights_counts counts;
 
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t outer = relay_outer ();
   for (unsigned i = 0; i < DEFAULT_PORTS_PASSED + MANY; i++)
     {
@@ -264,7 +264,7 @@ ports_inside_a_proxy_have_a_budget (void **state)
 static void
 one_frame_causes_few_frames_at_a_time (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t outer = relay_outer ();
   for (unsigned i = 0; i < MANY; i++)
     move_here (FIRST_OF_MANY + i, outer);

@@ -13,7 +13,7 @@
 static struct world *
 fresh (uint64_t seed)
 {
-  struct world *w = run_new (seed, &(struct run){ 0 });
+  struct world *w = run_new (seed, &(struct run){});
   assert_null (w->failed);
   return w;
 }

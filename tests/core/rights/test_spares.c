@@ -55,9 +55,9 @@ offers (enum peer peer, uint64_t handle, uint64_t count, uint64_t seal)
 static uint8_t
 send_by_old_right (enum peer peer, uint64_t handle, uint64_t seal)
 {
-  uint8_t data[MESSAGE_HEAD_BYTES_MAX + 8] = { 0 };
+  uint8_t data[MESSAGE_HEAD_BYTES_MAX + 8] = {};
   struct dr_out out = dr_out (data, sizeof data);
-  struct rights_action delivery = { 0 };
+  struct rights_action delivery = {};
 
   message_head_write (&out, &(struct message_head){ .handle = handle, .once = true, .seal = seal });
   node.stopped = &delivery;
@@ -71,7 +71,7 @@ send_by_old_right (enum peer peer, uint64_t handle, uint64_t seal)
 static void
 a_mere_holder_gets_no_spare (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t port = receive_port (HONEST, PORT, 2);
   struct frame grant = { FRAME_GRANT, port, .key = key_of (HOSTILE), .id = 1 };
   struct frame claim = { FRAME_CLAIM, .key = key_of (HONEST), .count = SESSION_NUMBER, .id = 1 };
@@ -102,7 +102,7 @@ hold_for_ever (uint64_t port)
 static void
 spares_count_for_their_giver_across_sessions (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t most = node.config.budget.spares_max;
   hold_for_ever (receive_port (HOSTILE, PORT, most));
   assert_int_equal (node.spares, most);
@@ -118,7 +118,7 @@ spares_count_for_their_giver_across_sessions (void **state)
 static void
 spares_count_for_a_giver_that_has_gone (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc slots[4] = { [1] = port_of (HOSTILE, OTHER_PORT, WIRE_RECEIVE) };
   slots[1].senders = true;
   slots[1].send_onces = 1;
@@ -159,7 +159,7 @@ spares_have_their_own_room_at_a_peer (void **state)
 static void
 the_spares_of_a_lost_node_are_destroyed (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   receive_port (HONEST, PORT, 3);
   unsigned dropped = node.dropped;
   meet (HONEST);
@@ -210,7 +210,7 @@ a_message_waits_for_its_spare (void **state)
 {
   struct wire_message m = { .used = WIRE_SEND_ONCE };
   struct frame spare = { FRAME_SPARE, NEW_HANDLE, .id = SPARE_HANDLE };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t remnant = leave_remnant (1);
   assert_int_equal (rights_message (node.rights, node.now_us, remnant, &m), DR_OK);
   act ();
@@ -226,7 +226,7 @@ static void
 a_remnant_pauses_while_its_session_is_blocked (void **state)
 {
   struct wire_message m = { .used = WIRE_SEND_ONCE };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t remnant = leave_remnant (2);
   for (uint64_t id = SPARE_HANDLE; id <= SPARE_HANDLE + 1; id++)
     assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_SPARE, NEW_HANDLE, .id = id }), 0);
@@ -246,7 +246,7 @@ a_proxy_without_an_offer_keeps_its_reference (void **state)
 {
   struct wire_message m = { .used = WIRE_SEND_ONCE };
   struct frame credit = { FRAME_CREDIT, .credits_count = 1, .credits = { { NEW_HANDLE, 1 } } };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t proxy = leave_with_onces (1);
   assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_SPARES_OFFER, NEW_HANDLE }), DR_OK);
   assert_int_equal (node.sent[HONEST][FRAME_RELEASE], 0);
@@ -263,7 +263,7 @@ a_proxy_without_an_offer_keeps_its_reference (void **state)
 static void
 a_port_inside_a_moving_port_keeps_its_proxy_for_a_while (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   send_port_to (HONEST, MOVING_NAME, 0);
   accept_port (MOVING_NAME, NEW_HANDLE);
   send_receive_right_to (node.adopted_proxy, MOVING_NAME + 1,
@@ -283,7 +283,7 @@ a_port_inside_a_moving_port_keeps_its_proxy_for_a_while (void **state)
 static void
 a_node_asks_one_peer_only_for_so_many_spares (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   leave_with_onces (node.config.budget.spares_max + 1);
   assert_int_equal (node.sent[HONEST][FRAME_SPARES_QUERY], 0);
   end ();
@@ -293,7 +293,7 @@ a_node_asks_one_peer_only_for_so_many_spares (void **state)
 static void
 a_remnant_ends_with_any_of_its_spares (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t remnant = leave_remnant (2);
   for (uint64_t id = SPARE_HANDLE; id <= SPARE_HANDLE + 1; id++)
     assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_SPARE, NEW_HANDLE, .id = id }), 0);
@@ -308,7 +308,7 @@ a_remnant_ends_with_its_port_or_its_session (void **state)
 {
   for (int dies = 0; dies < 2; dies++)
     {
-      begin ((struct rights_budget){ 0 });
+      begin ((struct rights_budget){});
       uint32_t remnant = leave_remnant (1);
       assert_non_null (port_by_proxy (node.rights, remnant));
       if (dies)
@@ -323,7 +323,7 @@ a_remnant_ends_with_its_port_or_its_session (void **state)
 static void
 a_spare_too_many_is_given_back (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   leave_remnant (1);
   for (uint64_t id = SPARE_HANDLE; id <= SPARE_HANDLE + 1; id++)
     assert_int_equal (give_frame (HONEST, (struct frame){ FRAME_SPARE, NEW_HANDLE, .id = id }), 0);
@@ -336,7 +336,7 @@ static void
 a_spare_of_another_peer_is_given_back (void **state)
 {
   struct frame spare = { FRAME_SPARE, NEW_HANDLE, .id = SPARE_HANDLE };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t remnant = leave_remnant (1);
   assert_int_equal (give_frame (HOSTILE, spare), DR_OK);
   assert_int_equal (node.last[HOSTILE][FRAME_ONCE_GONE].handle, SPARE_HANDLE);

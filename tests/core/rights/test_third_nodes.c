@@ -37,10 +37,10 @@ a_receive_right_goes_to_a_former_relay (void **state)
 {
   enum { HANDLE = 6, OURS = 50 };
   struct rights_counts counts;
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t dest = proxy_of (HONEST, 5), relayed = proxy_of (HONEST, HANDLE);
   send_receive_right_to (dest, OURS, (struct wire_receive){ .senders = true });
-  struct rights_queue_status moved = { 0 };
+  struct rights_queue_status moved = {};
   rights_each_queue (node.rights, note_leaving, &moved);
   struct frame accept = { .type = FRAME_ACCEPT,
                           .handle = HANDLE,
@@ -72,8 +72,8 @@ a_receive_right_goes_to_a_former_relay (void **state)
 static void
 a_peer_denies_the_senders_of_a_moving_port (void **state)
 {
-  struct rights_action delivery = { 0 };
-  begin ((struct rights_budget){ 0 });
+  struct rights_action delivery = {};
+  begin ((struct rights_budget){});
   assert_int_equal (give_stuck_message (5, 1), DR_OK);
   node.stopped = &delivery;
   struct frame marker = node.last[HOSTILE][FRAME_FLUSH];
@@ -103,7 +103,7 @@ claims_that_are_never_answered (void **state)
   enum { RIGHTS = 20, CLAIMS = 2 };
   struct rights_counts counts;
   struct desc right;
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   for (uint64_t id = 1; id <= RIGHTS; id++)
     {
       right = passed_on (HOSTILE, id);
@@ -137,7 +137,7 @@ move_to_a_silent_node (bool gone)
   struct frame moved = { .type = FRAME_MOVED, .handle = 5, .id = 7, .at = location_of (HOSTILE) };
   struct rights_counts counts;
   struct rights_use use;
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   proxy_of (HONEST, 5);
   assert_int_equal (give_frame (HONEST, moved), DR_OK);
   if (gone)
@@ -183,7 +183,7 @@ return_marker (uint64_t handle)
 static void
 a_claim_is_answered_after_the_port_was_here (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct identity identity = port_of (HONEST, 5, WIRE_SEND).identity;
   struct frame moved = { .type = FRAME_MOVED, .handle = 5, .id = 7, .at = location_of (THIRD) };
   struct frame accept = { .type = FRAME_ACCEPT, .handle = 5, .identity = identity };
@@ -211,7 +211,7 @@ send_while_credited (uint64_t handle, unsigned most)
   node.sent[HONEST][FRAME_CREDIT] = 0;
   for (; sent < most && sent == credits; sent++)
     {
-      assert_int_equal (give_message (HONEST, &(struct desc){ 0 }, 0, 0), DR_OK);
+      assert_int_equal (give_message (HONEST, &(struct desc){}, 0, 0), DR_OK);
       node.now_us += node.config.credit_us;
       rights_tick (node.rights, node.now_us);
       act ();
@@ -224,11 +224,11 @@ static void
 senders_wait_with_the_receive_right (void **state)
 {
   struct rights_action full;
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   proxy_of (HONEST, 5);
   send_while_credited (node.root, 1);
   node.stopped = &full;
-  assert_int_equal (give_message (THIRD, &(struct desc){ 0 }, 0, 0), DR_OK);
+  assert_int_equal (give_message (THIRD, &(struct desc){}, 0, 0), DR_OK);
   node.stopped = NULL;
   uint64_t handle = give_receive_right ();
   return_marker (handle);
@@ -255,12 +255,12 @@ a_moving_queue_exceeds_the_budget (void **state)
 static void
 a_moved_queue_comes_first (void **state)
 {
-  struct rights_action first = { 0 };
+  struct rights_action first = {};
   struct frame grant = { .type = FRAME_GRANT, .key = key_of (THIRD), .id = 1 };
   struct frame claim
       = { .type = FRAME_CLAIM, .key = key_of (HONEST), .count = SESSION_NUMBER, .id = 1 };
-  begin ((struct rights_budget){ 0 });
-  struct desc slots[4] = { [1] = port_of (HONEST, 5, WIRE_RECEIVE) }, none = { 0 };
+  begin ((struct rights_budget){});
+  struct desc slots[4] = { [1] = port_of (HONEST, 5, WIRE_RECEIVE) }, none = {};
   slots[1].senders = true;
   assert_int_equal (give_message (HONEST, slots, 1, 1), DR_OK);
   assert_int_equal (node.delivered, 0);
@@ -282,7 +282,7 @@ a_holder_waits_for_messages_that_were_passed_on (void **state)
 {
   struct frame credit
       = { .type = FRAME_CREDIT, .credits_count = 1, .credits = { { 5, 1, .passed_on = true } } };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t proxy = proxy_of (HONEST, 5);
   send_empty (proxy, 1);
   rights_no_senders (node.rights, node.now_us, proxy, 1);
@@ -300,7 +300,7 @@ static void
 a_right_that_the_driver_makes_keeps_an_idle_proxy (void **state)
 {
   struct frame credit = { .type = FRAME_CREDIT, .credits_count = 1, .credits = { { 5, 1 } } };
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t proxy = proxy_of (HONEST, 5);
   send_empty (proxy, 1);
   rights_no_senders (node.rights, node.now_us, proxy, 1);
@@ -317,7 +317,7 @@ a_right_that_the_driver_makes_keeps_an_idle_proxy (void **state)
 static void
 only_a_former_home_node_credits_as_passed_on (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t dest = proxy_of (THIRD, 5);
   uint64_t handle = give_receive_right ();
   send_while_credited (handle, 1);
@@ -359,7 +359,7 @@ pass_ports (enum peer granter, uint32_t count)
 static void
 many_ports_of_an_honest_node (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint64_t most = node.config.budget.ports_held_max / 4;
   proxy_of (HOSTILE, 8);
   assert_int_equal (give_stuck_message (5, 1), DR_OK);
@@ -390,7 +390,7 @@ receive_rights_pass_a_long_queue (void **state)
 {
   enum { MARKERS = 60000, RIGHTS = 5000 };
   clock_t limit = clock () + 2 * CLOCKS_PER_SEC;
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct desc slots[4] = { [1] = port_of (HONEST, 5, WIRE_RECEIVE) };
   assert_int_equal (give_message (HONEST, slots, 1, 1), DR_OK);
   struct frame flush = { .type = FRAME_FLUSH, .handle = node.root };
@@ -413,7 +413,7 @@ receive_rights_pass_a_long_queue (void **state)
 static void
 markers_through_a_relay (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   struct frame f = { .type = FRAME_RELAY, .id = hand_off (HONEST, HOSTILE) };
   assert_int_equal (give_frame (HOSTILE, f), DR_OK);
   f = (struct frame){ .type = FRAME_FLUSH, .handle = node.last[HOSTILE][FRAME_RELAYED].handle };
@@ -473,7 +473,7 @@ fill_and_return (struct rights_budget budget, bool markers)
 {
   struct rights_counts counts;
   struct rights_action stopped;
-  struct desc none = { 0 };
+  struct desc none = {};
   uint64_t kept = 0;
   begin (budget);
   node.stopped = &stopped;
@@ -513,7 +513,7 @@ messages_of_ended_sessions (void **state)
 static void
 open_claims_at_another_node (void **state)
 {
-  begin ((struct rights_budget){ 0 });
+  begin ((struct rights_budget){});
   uint32_t most = node.config.budget.ports_passed_max, id = 1;
   proxy_of (HONEST, 5);
   for (; id <= most; id++)

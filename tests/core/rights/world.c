@@ -31,7 +31,7 @@ counted_free (void *ctx, void *p, size_t bytes)
 static struct rights_key
 key_of (int node)
 {
-  struct rights_key key = { { 0 } };
+  struct rights_key key = {};
   memset (key.bytes, 'A' + node, sizeof key.bytes);
   return key;
 }

@@ -90,7 +90,7 @@ message_chars (struct message *m, const char *text, size_t bytes)
 void
 message_string (struct message *m, const char *text, size_t room)
 {
-  char buffer[1024] = { 0 };
+  char buffer[1024] = {};
   assert_true (strlen (text) < room && room <= sizeof buffer);
   strcpy (buffer, text);
   message_item (m, 12, 8, (uint32_t)room, buffer, room);

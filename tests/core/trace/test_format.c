@@ -244,7 +244,7 @@ static void
 no_room (void **state)
 {
   const struct trace_style styles[] = { { false, 80, 9 }, { true, 80, 9 } };
-  uint8_t s[64] = { 0 };
+  uint8_t s[64] = {};
   message_start (&m, 6);
   message_item (&m, 8, 8, 64, s, 64);
   trace_decode (message_view (&m), trace_defs_request (defs, 6), false, &args);

@@ -108,7 +108,7 @@ put_field (uint8_t *p, const struct trace_field *f, const struct form *form, str
 
 struct buffer
 {
-  _Alignas (16) uint8_t bytes[65536];
+  alignas (16) uint8_t bytes[65536];
 };
 
 static int

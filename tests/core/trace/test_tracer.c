@@ -267,7 +267,7 @@ a_message_to_a_server (void **state)
   message_start (&w.message, 21013);
   send (0, task, SERVER, REPLY);
   tracer_note (w.tracer, task, "attached", w.now);
-  int64_t stat[22] = { 0 };
+  int64_t stat[22] = {};
   stat[2] = 77;                    /* st_ino */
   ((int32_t *)stat)[10] = 0100644; /* st_mode */
   stat[8] = 4096;                  /* st_size */

@@ -47,7 +47,7 @@ use (sem_t *first, sem_t *second)
     err (1, "sem_trywait");
   if (sem_post (first) || sem_wait (first))
     err (1, "sem_wait");
-  if (sem_post (second) || sem_timedwait (second, &(struct timespec){ 0 }))
+  if (sem_post (second) || sem_timedwait (second, &(struct timespec){}))
     err (1, "sem_timedwait after its time");
   if (is_reserved (first) || is_reserved (second))
     errx (1, "a reservation would delay the next call, too");

@@ -22,7 +22,7 @@ enum { LONG_BYTES = 48 << 20 };
 static int
 execute (file_t file, char **arguments)
 {
-  mach_port_t descriptors[DESCRIPTORS], ports[INIT_PORT_MAX] = { 0 };
+  mach_port_t descriptors[DESCRIPTORS], ports[INIT_PORT_MAX] = {};
   int numbers[INIT_INT_MAX] = { [INIT_UMASK] = 022 };
   char strings[STRINGS_BYTES];
   size_t used = 0;
@@ -75,7 +75,7 @@ ask (file_t file, mach_msg_id_t id, union message *message, mach_msg_size_t byte
 static int
 ask_plainly (file_t file)
 {
-  return ask (file, FILE_EXEC_PATHS, &(union message){ 0 }, sizeof (mach_msg_header_t));
+  return ask (file, FILE_EXEC_PATHS, &(union message){}, sizeof (mach_msg_header_t));
 }
 
 static mach_msg_type_t

@@ -9,7 +9,7 @@
 int
 main (int argc, char **argv)
 {
-  siginfo_t info = { 0 };
+  siginfo_t info = {};
   sigset_t set;
 
   if (argc == 3)

@@ -99,7 +99,7 @@ any_length (struct worker *w)
 
 /* ---- requests that are given up */
 
-__typeof__ (mach_msg) __real_mach_msg, __wrap_mach_msg;
+typeof (mach_msg) __real_mach_msg, __wrap_mach_msg;
 
 mach_msg_return_t
 __wrap_mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_size_t bytes,

@@ -70,7 +70,7 @@ send_sysv (int id)
 static bool
 receive_sysv (int id)
 {
-  return msgrcv (id, &(struct msgbuf){ 0 }, 1, 1, 0) == 1;
+  return msgrcv (id, &(struct msgbuf){}, 1, 1, 0) == 1;
 }
 
 static int

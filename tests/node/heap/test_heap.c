@@ -21,8 +21,8 @@ enum {
 static void
 blocks_keep_their_contents (void **state)
 {
-  unsigned char *blocks[BLOCKS] = { 0 };
-  size_t sizes[BLOCKS] = { 0 };
+  unsigned char *blocks[BLOCKS] = {};
+  size_t sizes[BLOCKS] = {};
 
   for (int step = 0; step < STEPS; step++)
     {
@@ -31,7 +31,7 @@ blocks_keep_their_contents (void **state)
 
       blocks[i] = heap_realloc (blocks[i], size);
       assert_non_null (blocks[i]);
-      assert_int_equal ((uintptr_t)blocks[i] % _Alignof (max_align_t), 0);
+      assert_int_equal ((uintptr_t)blocks[i] % alignof (max_align_t), 0);
       assert_true (kept == 0
                    || (blocks[i][0] == i % 256 && !memcmp (blocks[i], blocks[i] + 1, kept - 1)));
       memset (blocks[i], i % 256, sizes[i] = size);

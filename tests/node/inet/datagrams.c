@@ -87,7 +87,7 @@ test_datagram_reading (int a, int b)
 static void
 test_datagram_connection (int a, int b)
 {
-  struct sockaddr_in name = name_of (b), peer = { 0 };
+  struct sockaddr_in name = name_of (b), peer = {};
   socklen_t length = sizeof peer;
   errno = 0;
   CHECK (send (a, "x", 1, 0) < 0 && (errno == EDESTADDRREQ || errno == ENOTCONN),
@@ -173,7 +173,7 @@ test_datagram_batches (void)
       {
         struct cmsghdr header;
         char room[CMSG_SPACE (sizeof (int))];
-      } control = { 0 };
+      } control = {};
       struct iovec part = { in, sizeof in };
       struct msghdr message = {
         .msg_iov = &part, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control

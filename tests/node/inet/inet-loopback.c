@@ -48,7 +48,7 @@ local (int port)
 struct sockaddr_in
 name_of (int fd)
 {
-  struct sockaddr_in name = { 0 };
+  struct sockaddr_in name = {};
   socklen_t length = sizeof name;
   NEED (getsockname (fd, (struct sockaddr *)&name, &length) == 0);
   return name;
@@ -90,7 +90,7 @@ fill (char *bytes, size_t length, unsigned seed)
 static bool
 other_addresses_talk (int type)
 {
-  struct sockaddr_in names[2] = { local (0), local (0) }, from = { 0 };
+  struct sockaddr_in names[2] = { local (0), local (0) }, from = {};
   socklen_t length = sizeof from;
   int fd[2];
   char byte;

@@ -34,7 +34,7 @@ static void
 test_connecting (void)
 {
   int server = listener (), gone = open_bound (SOCK_STREAM);
-  struct sockaddr_in nobody = name_of (gone), peer = { 0 };
+  struct sockaddr_in nobody = name_of (gone), peer = {};
   socklen_t length = sizeof peer;
   close (gone);
   int fd = socket (AF_INET, SOCK_STREAM, 0);
@@ -219,7 +219,7 @@ test_listener_options (void)
   int server = listener (), zero = 0;
   set_receive_timeout (server, 2000);
   int a = connect_to (server), b = accept (server, NULL, NULL);
-  struct timeval limit = { 0 };
+  struct timeval limit = {};
   socklen_t length = sizeof limit;
   CHECK (getsockopt (b, SOL_SOCKET, SO_RCVTIMEO, &limit, &length) == 0 && limit.tv_sec == 2,
          "... and SO_RCVTIMEO");

@@ -132,7 +132,7 @@ open_bound (int type)
 {
   struct socket *socket;
   assert_int_equal (socket_make (type, 0, false, &socket), 0);
-  assert_int_equal (socket_bind_place (socket, (struct place){ 0 }), 0);
+  assert_int_equal (socket_bind_place (socket, (struct place){}), 0);
   return socket;
 }
 
@@ -526,7 +526,7 @@ a_connection_by_the_last_syn_lasts (void **state)
 int
 main (void)
 {
-  ip4_addr_t address = { OWN_IP }, netmask = { IP (255, 255, 255, 0) }, gateway = { 0 };
+  ip4_addr_t address = { OWN_IP }, netmask = { IP (255, 255, 255, 0) }, gateway = {};
   const struct CMUnitTest tests[] = {
     cmocka_unit_test (the_card_cannot_pose_as_this_machine),
     cmocka_unit_test (a_broadcast_reaches_only_sockets_without_an_address),

@@ -101,7 +101,7 @@ a_large_heap_keeps_no_freed_block (void **state)
 static void
 packets_leave_in_order (void **state)
 {
-  struct packet_queue queue = { 0 };
+  struct packet_queue queue = {};
   size_t before = port_memory_used ();
   for (int i = 0; i < 100; i++)
     {
@@ -124,7 +124,7 @@ packets_leave_in_order (void **state)
 static void
 streams_are_read_across_packets (void **state)
 {
-  struct packet_queue queue = { 0 };
+  struct packet_queue queue = {};
   unsigned char next = 0, expected = 0, bytes[64];
   srand (7);
   for (int round = 0; round < 5000; round++)
@@ -153,7 +153,7 @@ static void
 the_queue_shrinks_with_its_contents (void **state)
 {
   enum { left = 3, ring_bytes_max = 4096 };
-  struct packet_queue queue = { 0 };
+  struct packet_queue queue = {};
   for (uint16_t i = 0; i < packet_queue_packets_max; i++)
     assert_true (packet_queue_add (
         &queue, (struct packet){ .pbuf = pbuf_alloc (PBUF_RAW, 1, PBUF_RAM), .port = i }));
@@ -169,7 +169,7 @@ the_queue_shrinks_with_its_contents (void **state)
 static void
 the_queue_is_bounded (void **state)
 {
-  struct packet_queue queue = { 0 };
+  struct packet_queue queue = {};
   unsigned count = 0;
   struct pbuf *pbuf;
   while ((pbuf = pbuf_alloc (PBUF_RAW, 1, PBUF_RAM))
@@ -184,7 +184,7 @@ static void
 settings_are_checked (void **state)
 {
   char problem[configure_problem_bytes];
-  struct configuration c = { 0 };
+  struct configuration c = {};
   assert_true (configure_check (&c, problem));
   assert_true (configure_set (&c, "address", "10.0.0.1", problem));
   assert_true (configure_check (&c, problem));
@@ -220,7 +220,7 @@ static void
 a_file_is_read (void **state)
 {
   char problem[configure_problem_bytes];
-  struct configuration c = { 0 };
+  struct configuration c = {};
   assert_true (
       read_text (&c, "# the node's\naddress 10.0.0.3\n\n netmask\t255.255.255.0 # 24\n", problem));
   assert_int_equal (c.address, inet_addr ("10.0.0.3"));

@@ -24,7 +24,7 @@ open_bound (int type, bool restricted)
 {
   struct socket *socket;
   assert_int_equal (socket_make (type, 0, restricted, &socket), 0);
-  assert_int_equal (socket_bind_place (socket, (struct place){ 0 }), 0);
+  assert_int_equal (socket_bind_place (socket, (struct place){}), 0);
   return socket;
 }
 
@@ -239,7 +239,7 @@ static void
 a_connection_that_is_full_both_ways_rests (void **state)
 {
   struct pair pair = open_pair ();
-  size_t sent[2] = { 0 };
+  size_t sent[2] = {};
   fill_both_ways (pair, sent);
   assert_int_equal (pair.near->tcp->rcv_wnd + pair.far->tcp->rcv_wnd, 0);
   check_quiet (600); /* longer than lwIP waits for the answer to a window probe */
@@ -252,7 +252,7 @@ static void
 a_full_connection_rests_after_its_close (void **state)
 {
   struct pair pair = open_pair ();
-  size_t sent[2] = { 0 };
+  size_t sent[2] = {};
   fill_both_ways (pair, sent);
   assert_int_equal (stream_shutdown (pair.near) | stream_shutdown (pair.far), 0);
   socket_destroy (pair.near);

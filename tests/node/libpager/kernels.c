@@ -274,7 +274,7 @@ short_budget (void)
 static char *
 pass_init_on (mach_port_t port, mach_port_t object)
 {
-  mach_msg_header_t message[8] = { 0 };
+  mach_msg_header_t message[8] = {};
   mach_port_insert_right (mach_task_self (), port, port, MACH_MSG_TYPE_MAKE_SEND);
   char *at = world_map (port, 1, VM_PROT_READ);
   mach_msg (message, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof message, port, 1000,
@@ -328,7 +328,7 @@ far_writer_is_dropped (void)
   enum { MACHINE = 7, LIMIT_MS = 500 };
   struct world w;
   mach_port_t control = mach_reply_port (), name = mach_reply_port ();
-  struct kernel_message news = { 0 };
+  struct kernel_message news = {};
   pager_set_defaults (PAGER_HOLD_US, LIMIT_MS, 1);
   world_begin (&w, 1, false);
   after_inits (w.pager, 1);

@@ -42,7 +42,7 @@ late_refusal_follows_locks (void)
   enum { LIMIT_MS = 500 };
   struct world w;
   mach_port_t name = mach_reply_port ();
-  mach_msg_id_t id, before[2] = { 0 };
+  mach_msg_id_t id, before[2] = {};
   pager_set_defaults (PAGER_HOLD_US, LIMIT_MS, 1);
   world_begin (&w, 1, false);
   mach_port_t control = join_deaf (&w, NEWCOMER_LOCAL, name);

@@ -117,7 +117,7 @@ turns (unsigned role, unsigned roles, unsigned count)
   return 0;
 }
 
-static void __attribute__ ((noreturn))
+[[noreturn]] static void
 hold (unsigned first, unsigned count, char letter)
 {
   char *at = map_file (false);
@@ -130,7 +130,7 @@ hold (unsigned first, unsigned count, char letter)
 }
 
 /* Reads pages and keeps them mapped.  */
-static void __attribute__ ((noreturn))
+[[noreturn]] static void
 stay (unsigned first, unsigned count, bool read_only)
 {
   char *at = map_file (read_only);

@@ -30,7 +30,7 @@ enum {
   WATCH_LIMIT_US = 120 * 1000000,
   FILE_BYTES = 2 * MAP_PAGE
 };
-_Static_assert (sizeof (struct shared) <= FILE_BYTES, "two pages");
+static_assert (sizeof (struct shared) <= FILE_BYTES, "two pages");
 
 static void
 make (const char *file)

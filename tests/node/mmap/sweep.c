@@ -20,7 +20,7 @@ mark (long page, long round)
 static long
 resident_mib (void)
 {
-  struct task_basic_info info = { 0 };
+  struct task_basic_info info = {};
 
   task_info (mach_task_self (), TASK_BASIC_INFO, (task_info_t)&info,
              &(unsigned){ TASK_BASIC_INFO_COUNT });

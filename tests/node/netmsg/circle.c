@@ -21,8 +21,8 @@
 
 enum { EXT2FS_PID = 5, EXT2FS_ROOT = 2 };
 
-__typeof__ (io_stat) __real_io_stat, __wrap_io_stat;
-__typeof__ (dir_lookup) __wrap_dir_lookup;
+typeof (io_stat) __real_io_stat, __wrap_io_stat;
+typeof (dir_lookup) __wrap_dir_lookup;
 
 static mach_port_t top;
 static uint64_t file_system;
@@ -94,7 +94,7 @@ descend (uint64_t number)
 int
 main (void)
 {
-  io_statbuf_t tmpfs = { 0 };
+  io_statbuf_t tmpfs = {};
 
   top = new_port ();
   __real_io_stat (getcrdir (), &tmpfs);

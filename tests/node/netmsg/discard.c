@@ -31,7 +31,7 @@ type_of (mach_port_t name)
 static mach_msg_id_t
 waiting_at (mach_port_t port)
 {
-  mach_port_destroyed_notification_t notice = { 0 };
+  mach_port_destroyed_notification_t notice = {};
 
   mach_msg (&notice.not_header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof notice, port, 0,
             MACH_PORT_NULL);

@@ -241,7 +241,7 @@ test_peek_tells_sender (void)
   unlink (from.sun_path);
   for (int peeks = 2; peeks >= 0; peeks--)
     {
-      struct sockaddr_un told = { 0 };
+      struct sockaddr_un told = {};
       socklen_t size = sizeof (told);
       char byte;
       recvfrom (receiver, &byte, 1, MSG_DONTWAIT | (peeks ? MSG_PEEK : 0), (struct sockaddr *)&told,
@@ -278,7 +278,7 @@ test_dead_reader (void)
 static long
 send_descriptor (int socket, int descriptor)
 {
-  char room[CMSG_SPACE (sizeof (int))] = { 0 }, byte = 'x';
+  char room[CMSG_SPACE (sizeof (int))] = {}, byte = 'x';
   struct iovec part = { &byte, 1 };
   struct msghdr message
       = { .msg_iov = &part, .msg_iovlen = 1, .msg_control = room, .msg_controllen = sizeof room };
@@ -390,7 +390,7 @@ test_refused_datagrams (void)
   shutdown (pair[1], SHUT_RDWR);
   CHECK ("a refused datagram raises no SIGPIPE",
          write (pair[0], "x", 1) == -1 && send (pair[1], "x", 1, 0) == -1
-             && sigtimedwait (&set, NULL, &(struct timespec){ 0 }) == -1);
+             && sigtimedwait (&set, NULL, &(struct timespec){}) == -1);
   sigprocmask (SIG_SETMASK, &old, NULL);
   close (pair[0]), close (pair[1]);
 }

@@ -19,7 +19,7 @@ drop (struct cargo *cargo)
   dropped += cargo->right_count;
   free (cargo->rights);
   free (cargo->control);
-  *cargo = (struct cargo){ 0 };
+  *cargo = (struct cargo){};
 }
 
 static struct cargo

@@ -32,7 +32,7 @@ replace_translator (uid_t user, mach_port_t silent, const char *memory, size_t b
 static inline bool
 hoard_is_refused (void *(*ask) (void *hoard), int most, int error)
 {
-  struct hoard hoard = { 0 };
+  struct hoard hoard = {};
   struct message question;
   pid_t pid = fork ();
   int status = -1;

@@ -78,7 +78,7 @@ test_child_signals (void)
       status_of (short_child ());
       sigprocmask (SIG_BLOCK, &set, NULL);
       usleep (PAUSE_US);
-      stale += sigtimedwait (&set, NULL, &(struct timespec){ 0 }) == SIGCHLD;
+      stale += sigtimedwait (&set, NULL, &(struct timespec){}) == SIGCHLD;
       waitid (P_PID, short_child (), &(siginfo_t){ 0 }, WEXITED | WNOWAIT);
       missing += !child_signal_is_pending ();
       wait (NULL);

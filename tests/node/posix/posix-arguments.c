@@ -103,7 +103,7 @@ test_half_buffers (void)
 
   wants (readv (root, (struct iovec *)start + 1, PARTS), EFAULT, "readv-of-half-a-list");
   wants (poll ((struct pollfd *)(end - PAGE), FD_SETSIZE, 0), EFAULT, "poll-of-half-a-list");
-  wants (select (FD_SETSIZE, (fd_set *)(end - sizeof (long)), NULL, NULL, &(struct timeval){ 0 }),
+  wants (select (FD_SETSIZE, (fd_set *)(end - sizeof (long)), NULL, NULL, &(struct timeval){}),
          EFAULT, "select-of-half-a-set");
   epoll_ctl (epoll, EPOLL_CTL_ADD, udp, &event);
   wants (epoll_wait (epoll, half, INT_MAX, 0), EFAULT, "epoll_wait-into-half-a-buffer");
@@ -197,7 +197,7 @@ static void
 test_holes_at_exec (void)
 {
   enum { BLOCKS = 2, BLOCK_BYTES = 1 << 20 }; /* EXEC_STRINGS_MAX_BYTES */
-  vm_address_t holes[BLOCKS] = { 0 };
+  vm_address_t holes[BLOCKS] = {};
 
   for (int i = 0; i < BLOCKS; i++)
     vm_allocate (mach_task_self (), &holes[i], BLOCK_BYTES, TRUE);
@@ -267,7 +267,7 @@ static void
 test_memory (void)
 {
   char *at = mmap (NULL, 4 * PAGE, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  unsigned char resident[4] = { 0 };
+  unsigned char resident[4] = {};
   int fd = open (name, O_RDWR);
 
   wants ((long)mmap (at + 1, PAGE, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED, -1, 0),
@@ -286,7 +286,7 @@ test_memory (void)
 static void
 test_lengths (void)
 {
-  struct stat status = { 0 };
+  struct stat status = {};
   char text[16] = "";
   int fd = open (name, O_RDWR | O_TRUNC), copy = open ("/tmp/copy", O_RDWR | O_CREAT, 0600);
   off_t from = 2;

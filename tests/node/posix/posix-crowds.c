@@ -121,7 +121,7 @@ int
 main (void)
 {
   mach_port_t writer, control = mach_reply_port ();
-  struct stat status = { 0 };
+  struct stat status = {};
   int error;
 
   pthread_barrier_init (&start, NULL, CROWD + 1);

@@ -160,7 +160,7 @@ test_datagrams (const char *kind, struct sockaddr *name, socklen_t size)
 static void
 test_terminal (void)
 {
-  struct termios raw = { 0 };
+  struct termios raw = {};
   int master, slave;
 
   cfmakeraw (&raw);

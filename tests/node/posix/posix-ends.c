@@ -125,7 +125,7 @@ static void
 test_reply_address (void)
 {
   struct sockaddr_un server_name = { AF_UNIX, "/tmp/ends-server" },
-                     client_name = { AF_UNIX, "/tmp/ends-client" }, from = { 0 };
+                     client_name = { AF_UNIX, "/tmp/ends-client" }, from = {};
   int server = socket (AF_UNIX, SOCK_DGRAM, 0), client = socket (AF_UNIX, SOCK_DGRAM, 0);
   socklen_t size = sizeof from;
   char text[8] = "";
@@ -284,7 +284,7 @@ static void
 test_own_address (void)
 {
   struct sockaddr_in name = { AF_INET, htons (9), .sin_addr.s_addr = htonl (INADDR_LOOPBACK) },
-                     own = { 0 };
+                     own = {};
   struct sockaddr none = { AF_UNSPEC };
   socklen_t size = sizeof own;
   int fd = socket (AF_INET, SOCK_DGRAM, 0), result;
@@ -499,7 +499,7 @@ test_attributes (void)
   const struct timespec times[2] = { { .tv_nsec = UTIME_NOW }, { 7 } };
   struct sockaddr_un name = { AF_UNIX, "/tmp/ends-private" };
   int pair[2], fd = socket (AF_UNIX, SOCK_STREAM, 0);
-  struct stat status = { 0 };
+  struct stat status = {};
 
   pipe (pair);
   check (fchmod (pair[0], 0640) == 0 && futimens (pair[0], times) == 0

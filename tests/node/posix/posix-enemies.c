@@ -138,7 +138,7 @@ static void
 test_deaf_task (unsigned room)
 {
   mach_port_t task = new_port (), process;
-  mach_port_status_t queue = { 0 };
+  mach_port_status_t queue = {};
   int status = -1;
   pid_t pid;
 
@@ -184,7 +184,7 @@ static void
 test_first_process (void)
 {
   static const int signals[] = { SIGSTOP, SIGHUP, SIGTERM, SIGSEGV, SIGKILL };
-  struct task_basic_info info = { 0 };
+  struct task_basic_info info = {};
   mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
   task_t task = MACH_PORT_NULL;
   int failed = proc_pid2task (getproc (), HURD_PID_INIT, &task);
@@ -353,7 +353,7 @@ test_request_as_answer (void)
 {
   enum { EFFECT_US = 200000 };
   mach_port_t machine = silent_port (), process = MACH_PORT_NULL, task = MACH_PORT_NULL;
-  struct message question = { 0 };
+  struct message question = {};
   pid_t pids[2];
 
   for (int i = 0; i < 2; i++)
@@ -369,7 +369,7 @@ test_request_as_answer (void)
   {
     mach_msg_header_t head;
     mach_msg_type_t type;
-    _Alignas (uintptr_t) pid_t group;
+    alignas (uintptr_t) pid_t group;
   } answer = {
     { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND_ONCE, 0),
       .msgh_remote_port = question.head.msgh_remote_port,

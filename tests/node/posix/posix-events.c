@@ -321,8 +321,8 @@ test_epoll_has_no_data (void)
 static void
 test_signalfd_of_timer (void)
 {
-  struct signalfd_siginfo got = { 0 };
-  sigset_t set = { 0 };
+  struct signalfd_siginfo got = {};
+  sigset_t set = {};
   timer_t timer;
   sigaddset (&set, SIGRTMIN);
   sigprocmask (SIG_BLOCK, &set, NULL);
@@ -387,7 +387,7 @@ test_signalfd_after_sigwait (void)
              && poll (&wait, 1, WAIT_MS) == 1 && sigpending (&set) == 0
              && sigismember (&set, SIGALRM),
          "... but the next one, as long as it is pending", "errno %d", errno);
-  read (wait.fd, &(struct signalfd_siginfo){ 0 }, sizeof (struct signalfd_siginfo));
+  read (wait.fd, &(struct signalfd_siginfo){}, sizeof (struct signalfd_siginfo));
   sigrelse (SIGALRM);
   close (wait.fd);
   close (list);
@@ -396,7 +396,7 @@ test_signalfd_after_sigwait (void)
 static void
 test_signalfd (void)
 {
-  struct signalfd_siginfo got = { 0 };
+  struct signalfd_siginfo got = {};
   sigset_t set;
   sigemptyset (&set);
   sigaddset (&set, SIGUSR1);

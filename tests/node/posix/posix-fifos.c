@@ -281,7 +281,7 @@ static void
 test_times (void)
 {
   const struct timespec old[2] = { { 7 }, { 7 } };
-  struct stat before, after = { 0 };
+  struct stat before, after = {};
   char byte;
 
   renew_pipe ();

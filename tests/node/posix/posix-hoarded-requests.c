@@ -75,7 +75,7 @@ ask_with_short_regions (void)
       vm_address_t address;
     } items[REGIONS];
   } request;
-  mig_reply_header_t reply = { 0 };
+  mig_reply_header_t reply = {};
 
   for (int i = 0; i < REGIONS; i++)
     {

@@ -45,7 +45,7 @@ static mach_port_t rights[REFERENCES];
 static long
 bytes_of (const char *name)
 {
-  struct task_basic_info info = { 0 };
+  struct task_basic_info info = {};
 
   task_info (task_of (name), TASK_BASIC_INFO, (task_info_t)&info,
              &(unsigned){ TASK_BASIC_INFO_COUNT });
@@ -295,7 +295,7 @@ test_untaken_duplicate (void)
 {
   struct sockaddr_in place = { AF_INET, 0, { htonl (INADDR_LOOPBACK) } };
   int fd = socket (AF_INET, SOCK_DGRAM, 0), next = socket (AF_INET, SOCK_DGRAM, 0);
-  mach_port_t port = getdport (fd), copies[ROUNDS] = { 0 };
+  mach_port_t port = getdport (fd), copies[ROUNDS] = {};
 
   bind (fd, (struct sockaddr *)&place, sizeof place);
   for (int i = 0; i < ROUNDS; i++)

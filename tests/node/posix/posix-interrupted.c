@@ -114,7 +114,7 @@ test_shared_descriptor (void)
 static void
 test_files_are_whole (void)
 {
-  struct itimerval often = { { 0, 10 * MS }, { 0, 10 * MS } }, never = { 0 };
+  struct itimerval often = { { 0, 10 * MS }, { 0, 10 * MS } }, never = {};
   int fd = open ("/tmp/interrupted", O_RDWR | O_CREAT | O_TRUNC, 0600), cut = 0;
   char *data = malloc (LONG_BYTES);
 
@@ -201,7 +201,7 @@ static void
 test_stopped_child (void)
 {
   struct timespec limit = { 3, 0 };
-  siginfo_t info = { 0 };
+  siginfo_t info = {};
   sigset_t child;
   pid_t pid;
 
@@ -216,7 +216,7 @@ test_stopped_child (void)
          "sigwait-hears-of-a-stopped-child", "%s", strerror (errno));
   kill (pid, SIGKILL);
   waitpid (pid, NULL, 0);
-  while (sigtimedwait (&child, NULL, &(struct timespec){ 0 }) > 0)
+  while (sigtimedwait (&child, NULL, &(struct timespec){}) > 0)
     ;
   sigprocmask (SIG_UNBLOCK, &child, NULL);
 }
@@ -516,7 +516,7 @@ raise_two (void (*handler) (int))
 static void
 test_calls_that_need_not_wait (void)
 {
-  struct itimerval often = { { 0, MS }, { 0, MS } }, never = { 0 };
+  struct itimerval often = { { 0, MS }, { 0, MS } }, never = {};
   char bytes[4];
   int pair[2], cut = 0;
 

@@ -272,7 +272,7 @@ test_leader_first (void)
 static int
 received (int fd)
 {
-  _Alignas (struct cmsghdr) char control[CMSG_SPACE (sizeof fd)] = "";
+  alignas (struct cmsghdr) char control[CMSG_SPACE (sizeof fd)] = "";
   struct msghdr message = { .msg_iov = &(struct iovec){ &(char){ 0 }, 1 },
                             .msg_iovlen = 1,
                             .msg_control = control,

@@ -69,8 +69,8 @@ descriptors (void)
 static int
 polled_descriptors (void)
 {
-  struct pollfd fds[DESCRIPTORS + 1] = { { 0 } };
-  const struct timespec no_wait = { 0 };
+  struct pollfd fds[DESCRIPTORS + 1] = {};
+  const struct timespec no_wait = {};
   fd_set writable;
   int faults = 0;
 
@@ -414,7 +414,7 @@ pending_signals (void)
   sigfillset (&all);
   sigprocmask (SIG_BLOCK, &all, NULL);
   set (RLIMIT_SIGPENDING, 3, 3);
-  while (count < 10 && sigqueue (getpid (), SIGRTMIN, (union sigval){ 0 }) == 0)
+  while (count < 10 && sigqueue (getpid (), SIGRTMIN, (union sigval){}) == 0)
     count++;
   return count != 3 || errno != EAGAIN;
 }
@@ -442,7 +442,7 @@ queue_size (void)
 int
 main (int argc, char **argv)
 {
-  struct rlimit files = { 0 }, stack = { 0 };
+  struct rlimit files = {}, stack = {};
 
   alarm (60);
   if (argc > 2)

@@ -192,7 +192,7 @@ signal_twice (void *argument)
     mach_msg_header_t head;
     char room[2048];
   } request;
-  mach_msg_header_t first = { 0 };
+  mach_msg_header_t first = {};
   while (mach_msg (&request.head, MACH_RCV_MSG, 0, sizeof request, *(mach_port_t *)argument, 0,
                    MACH_PORT_NULL)
          == MACH_MSG_SUCCESS)
@@ -315,7 +315,7 @@ static void
 test_empty_path (void)
 {
   int fd = open ("/tmp/first", O_RDWR | O_CREAT, 0600);
-  struct stat status = { 0 };
+  struct stat status = {};
 
   check (linkat (fd, "", AT_FDCWD, "/tmp/second", AT_EMPTY_PATH) == 0
              && faccessat (fd, "", R_OK, AT_EMPTY_PATH) == 0

@@ -232,7 +232,7 @@ take_first_page (mach_port_t object, vm_prot_t access)
   {
     mach_msg_header_t head;
     struct item items[4];
-  } request = { 0 };
+  } request = {};
 
   request.head.msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0);
   request.head.msgh_remote_port = object;

@@ -318,7 +318,7 @@ static int
 ask_beside_end (void)
 {
   start_ending_thread (&ends_at_unlock);
-  clock_gettime (found_clock, &(struct timespec){ 0 });
+  clock_gettime (found_clock, &(struct timespec){});
   start_ending_thread (&ends_at_unlock);
   getpriority (PRIO_PROCESS, found_id);
   start_ending_thread (&ends_at_unlock);

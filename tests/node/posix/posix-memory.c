@@ -243,7 +243,7 @@ test_clock (void)
 static void
 test_random (void)
 {
-  unsigned char a[64] = { 0 }, b[64] = { 0 };
+  unsigned char a[64] = {}, b[64] = {};
   int pipes[2], status;
   ssize_t got = getrandom (a, sizeof a, 0);
   check (got == sizeof a, "getrandom", "%zd, errno %d: has the processor no RDRAND?", got, errno);

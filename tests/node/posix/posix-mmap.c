@@ -409,7 +409,7 @@ test_times (void)
   int fd = make_file (PAGE, O_RDWR);
   unsigned char *at = map (fd, PAGE, PROT_READ | PROT_WRITE, MAP_SHARED, 0);
   const struct timespec old[2] = { { 946684800, 0 }, { 946684800, 0 } };
-  struct stat status = { 0 };
+  struct stat status = {};
   char byte = 0;
   at[0] = 'x';
   futimens (fd, old);

@@ -23,7 +23,7 @@ sleep_long (void *unused)
   return NULL;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 be_sleeper (int ready)
 {
   for (int i = 0; i < SLEEPING_THREADS; i++)

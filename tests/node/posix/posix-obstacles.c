@@ -171,7 +171,7 @@ call (int number, int fd)
     case 8:
       return fcntl (fd, F_GETFL);
     default:
-      return fstatfs (fd, &(struct statfs){ 0 });
+      return fstatfs (fd, &(struct statfs){});
     }
 }
 

@@ -134,7 +134,7 @@ check_still_locked (int fd, pid_t child, int holder, const char *what)
 static void
 send_descriptor (int socket, int fd)
 {
-  char room[CMSG_SPACE (sizeof fd)] __attribute__ ((aligned (8))) = { 0 };
+  char room[CMSG_SPACE (sizeof fd)] __attribute__ ((aligned (8))) = {};
   struct iovec byte = { "", 1 };
   struct msghdr message
       = { .msg_iov = &byte, .msg_iovlen = 1, .msg_control = room, .msg_controllen = sizeof room };

@@ -26,7 +26,7 @@ set_packet_mode (int fd, int is_on)
 static void
 check_packet (const char *name, char first, const char *text)
 {
-  char packet[PACKET_BYTES] = { 0 };
+  char packet[PACKET_BYTES] = {};
   int ready = poll (&(struct pollfd){ .fd = master, .events = POLLIN }, 1, WAIT_MS);
   ssize_t got = read (master, packet, sizeof packet - 1);
 

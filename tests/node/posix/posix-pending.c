@@ -30,7 +30,7 @@ static sigset_t blocked;
 static siginfo_t
 next_signal (int limit_s)
 {
-  siginfo_t info = { 0 };
+  siginfo_t info = {};
 
   sigtimedwait (&blocked, &info, &(struct timespec){ .tv_sec = limit_s });
   return info;
@@ -336,7 +336,7 @@ test_second_stop (void)
 static bool
 discards (int first, int second)
 {
-  sigset_t both = { 0 }, pending;
+  sigset_t both = {}, pending;
 
   sigaddset (&both, first);
   sigaddset (&both, second);
@@ -344,7 +344,7 @@ discards (int first, int second)
   raise (first);
   kill (getpid (), second);
   sigpending (&pending);
-  while (sigtimedwait (&both, NULL, &(struct timespec){ 0 }) > 0)
+  while (sigtimedwait (&both, NULL, &(struct timespec){}) > 0)
     ;
   sigprocmask (SIG_UNBLOCK, &both, NULL);
   return !sigismember (&pending, first) && sigismember (&pending, second);
@@ -365,7 +365,7 @@ static void
 test_fork_with_lock (void)
 {
   task_t server = task_of ("pflocal");
-  sigset_t unused = { 0 };
+  sigset_t unused = {};
   int status = 0;
 
   sigaddset (&unused, SIGUSR2);
@@ -398,7 +398,7 @@ note_taker (int number)
 static void
 mask_usr2 (int how)
 {
-  sigset_t set = { 0 };
+  sigset_t set = {};
 
   sigaddset (&set, SIGUSR2);
   pthread_sigmask (how, &set, NULL);
@@ -427,7 +427,7 @@ test_main_thread_takes (void)
   posix_self ()->in_system++;
   is_calling = true;
   do
-    receive (silent_port (), &(struct message){ 0 }, 200); /* no signal ends this wait */
+    receive (silent_port (), &(struct message){}, 200); /* no signal ends this wait */
   while (!is_sent);
   is_calling = false;
   posix_self ()->in_system--;
@@ -532,7 +532,7 @@ end_thread_during_fault (void)
           0, TRUE, VM_PROT_READ, VM_PROT_ALL, VM_INHERIT_COPY);
   posix_thread_begins (ending);
   start_thread (fault, NULL);
-  if (!receive (pager, &(struct message){ 0 }, SILENT_LIMIT_MS))
+  if (!receive (pager, &(struct message){}, SILENT_LIMIT_MS))
     _exit (1);
   /* A thread of musl's could not begin while the list is searched.  */
   posix_service_thread (supply_after_end, NULL, SILENT_STACK_BYTES, &(mach_port_t){ 0 });

@@ -74,7 +74,7 @@ test_parent (const char *translator, const char *name)
 static void
 test_new_disk (const char *command, mode_t mode, const char *name)
 {
-  struct stat top = { 0 };
+  struct stat top = {};
 
   if (!system (command) && !system ("chown 5:6 new && settrans -a new /hurd/tmpfs"))
     stat ("new", &top);

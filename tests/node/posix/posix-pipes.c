@@ -143,7 +143,7 @@ test_pair (void)
 static void
 test_file_system (void)
 {
-  struct statfs system = { 0 };
+  struct statfs system = {};
   int ends[2], pair[2];
 
   pipe (ends);
@@ -258,7 +258,7 @@ static int
 pair_of_user (int type, int ends[2])
 {
   mach_port_t file = file_name_lookup ("/servers/socket/1", O_NOTRANS, 0);
-  mach_port_t control = MACH_PORT_NULL, family = MACH_PORT_NULL, ports[2] = { 0 };
+  mach_port_t control = MACH_PORT_NULL, family = MACH_PORT_NULL, ports[2] = {};
   uid_t user = 1000;
   retry_type retry;
   string_t name;

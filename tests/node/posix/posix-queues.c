@@ -81,7 +81,7 @@ test_order (void)
       "order-by-priority", "%s%s%s%s, last priority %u", got[0], got[1], got[2], got[3], priority);
   check (mq_receive (queue, got[0], BYTES, NULL) < 0 && errno == EAGAIN, "an-empty-queue",
          "errno %d", errno);
-  mq_setattr (queue, &(struct mq_attr){ 0 }, NULL);
+  mq_setattr (queue, &(struct mq_attr){}, NULL);
   time = soon (50);
   check (mq_timedreceive (queue, got[0], BYTES, NULL, &time) < 0 && errno == ETIMEDOUT,
          "mq_timedreceive", "errno %d", errno);

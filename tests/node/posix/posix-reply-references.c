@@ -36,7 +36,7 @@ check_selects (const char *name, int (*open_one) (void))
 {
   enum { SELECTS_OF_FILE = 250 };
   mach_port_t reply = silent_port ();
-  struct message answer = { 0 };
+  struct message answer = {};
   int first = open_one (), fd = first, asked = 0;
 
   while (asked < REFERENCES && !receive (reply, &answer, 0))

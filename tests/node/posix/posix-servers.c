@@ -164,7 +164,7 @@ test_covered_files (void)
 int
 main (void)
 {
-  struct servers servers = { 0 };
+  struct servers servers = {};
   mach_port_t control;
 
   setvbuf (stdout, NULL, _IOLBF, 0);

@@ -147,7 +147,7 @@ allowed_to (uid_t number, int *chmod_error)
 static void
 test_owner (void)
 {
-  struct stat status = { 0 };
+  struct stat status = {};
   int error = 0;
 
   check (!chown (name, 7, 5) && !chmod (name, 0622) && !fstat (slave, &status) && status.st_uid == 7

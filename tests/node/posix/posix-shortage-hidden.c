@@ -359,7 +359,7 @@ test_kernel_memory_returns (int disk)
 {
   enum { TAKEN_PART = 10, LOOKS = 150, LOOK_US = 100000 };
   mach_port_t port = silent_port ();
-  mach_port_status_t status = { 0 };
+  mach_port_status_t status = {};
   struct sysinfo before, now;
 
   sysinfo (&before);

@@ -109,7 +109,7 @@ test_accepted_raise (void)
 
   sigprocmask (SIG_BLOCK, &set, &old);
   raise (SIGUSR2);
-  sigtimedwait (&set, &info, &(struct timespec){ 0 });
+  sigtimedwait (&set, &info, &(struct timespec){});
   check (info.si_code == SI_USER, "accepted-raise-is-SI_USER", "code %d", info.si_code);
   sigprocmask (SIG_SETMASK, &old, NULL);
 }
@@ -128,7 +128,7 @@ test_beside_full_queue (void)
 {
   sigset_t set = only (SIGRTMIN + 1), old;
   struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGRTMIN + 1 };
-  siginfo_t info = { 0 };
+  siginfo_t info = {};
   pthread_t thread;
   timer_t timer;
 
@@ -154,7 +154,7 @@ test_timer_beside_threads (void)
   enum { THREADS = 12 };
   sigset_t set = only (SIGRTMIN + 1), all, old;
   struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGRTMIN + 1 };
-  siginfo_t info = { 0 };
+  siginfo_t info = {};
   pthread_t threads[THREADS];
   timer_t timer;
 
@@ -194,7 +194,7 @@ test_full_queue (void)
   check (raise (SIGRTMIN) == -1 && errno == EAGAIN, "raise-to-a-full-queue", "errno %d", errno);
   test_beside_full_queue ();
   test_timer_beside_threads ();
-  while (sigtimedwait (&set, &info, &(struct timespec){ 0 }) == SIGRTMIN
+  while (sigtimedwait (&set, &info, &(struct timespec){}) == SIGRTMIN
          && info.si_value.sival_int == taken)
     taken++;
   check (taken == sent, "empty-queue", "%d of %d", taken, sent);
@@ -212,7 +212,7 @@ test_wait (void)
     {
       sigset_t set = only (deadly[i]), old;
       pid_t self = getpid (), child;
-      siginfo_t info = { 0 };
+      siginfo_t info = {};
       int got;
 
       signal (deadly[i], SIG_DFL);
@@ -410,7 +410,7 @@ test_timers (void)
   timer_gettime (timer, &left);
   check (left.it_interval.tv_nsec == 20000000 && left.it_value.tv_nsec <= 20000000, "timer_gettime",
          "%ld ns", left.it_value.tv_nsec);
-  soon = (struct itimerspec){ 0 };
+  soon = (struct itimerspec){};
   timer_settime (timer, 0, &soon, NULL);
   sigprocmask (SIG_SETMASK, &old, NULL);
   overrun = last.si_overrun;
@@ -436,7 +436,7 @@ test_timers (void)
 static void
 test_timers_share_signal (void)
 {
-  sigset_t set = { 0 };
+  sigset_t set = {};
   timer_t timers[2];
   siginfo_t info;
   int seen = 0;

@@ -99,7 +99,7 @@ static void
 test_kill_without_threads (void)
 {
   enum { PIECES_MAX = 256, STACK_BYTES = 128 << 10, FREE_BYTES = 96 << 10 };
-  vm_address_t pieces[PIECES_MAX] = { 0 };
+  vm_address_t pieces[PIECES_MAX] = {};
   vm_size_t sizes[PIECES_MAX], bytes = (vm_size_t)1 << 46;
   task_t server = task_of ("/hurd/proc");
   int count = 0;
@@ -217,7 +217,7 @@ poll_in_steps (void)
 static int
 set_priority (const char *name, int priority)
 {
-  struct thread_sched_info info = { 0 };
+  struct thread_sched_info info = {};
   unsigned size = THREAD_SCHED_INFO_COUNT, count = 0;
   thread_t *threads = NULL;
 
@@ -348,7 +348,7 @@ read_under_signals (void)
 static int
 look_up_under_signals (void)
 {
-  fstatat (open_until_handled (), "name", &(struct stat){ 0 }, 0);
+  fstatat (open_until_handled (), "name", &(struct stat){}, 0);
   return 1;
 }
 
@@ -367,7 +367,7 @@ static int
 interrupt_lookup (void)
 {
   interrupt_often ();
-  return fstatat (openport (silent_port (), O_RDONLY), "name", &(struct stat){ 0 }, 0) != -1
+  return fstatat (openport (silent_port (), O_RDONLY), "name", &(struct stat){}, 0) != -1
          || errno != EINTR;
 }
 
@@ -417,7 +417,7 @@ interrupt_questions (void)
   setcwdir (silent_port ());
   interrupt_often ();
   wrong |= (getcwd (path, sizeof path) != NULL || errno != EINTR) << 0;
-  wrong |= (fstatfs (fd, &(struct statfs){ 0 }) != -1 || errno != EINTR) << 1;
+  wrong |= (fstatfs (fd, &(struct statfs){}) != -1 || errno != EINTR) << 1;
   wrong |= (faccessat (fd, "", R_OK, AT_EMPTY_PATH) != -1 || errno != EINTR) << 2;
   wrong |= (readlinkat (fd, "", path, sizeof path) != -1 || errno != EINTR) << 3;
   return wrong;

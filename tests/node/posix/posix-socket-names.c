@@ -149,7 +149,7 @@ other_user (int fd)
 static int
 sending_user (int fd)
 {
-  _Alignas (struct cmsghdr) char control[CMSG_SPACE (sizeof (struct ucred))];
+  alignas (struct cmsghdr) char control[CMSG_SPACE (sizeof (struct ucred))];
   struct msghdr message = { .msg_iov = &(struct iovec){ &(char){ 0 }, 1 },
                             .msg_iovlen = 1,
                             .msg_control = control,
@@ -228,7 +228,7 @@ test_interfaces (void)
   check (ioctl (local (SOCK_DGRAM), SIOCGIFCONF, NULL) < 0 && errno == EFAULT,
          "an interface's ioctl needs its argument", "errno %d", errno);
   pipe (pair);
-  check (ioctl (pair[0], SIOCGIFCONF, &(struct ifconf){ 0 }) < 0 && errno == ENOTTY,
+  check (ioctl (pair[0], SIOCGIFCONF, &(struct ifconf){}) < 0 && errno == ENOTTY,
          "... and a socket", "errno %d", errno);
   freeifaddrs (first);
   if_freenameindex (names);

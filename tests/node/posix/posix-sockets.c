@@ -213,13 +213,13 @@ test_local (void)
   int server = accept (listener, NULL, NULL);
   check (server >= 0 && write (client, "hi", 2) == 2 && read (server, buffer, 16) == 2,
          "local-talk", "errno %d", errno);
-  struct sockaddr_un own = { 0 };
+  struct sockaddr_un own = {};
   check (getsockname (server, (struct sockaddr *)&own, &(socklen_t){ sizeof own }) == 0
              && strcmp (own.sun_path, name.sun_path) == 0,
          "local-accepted-name", "'%s'", own.sun_path);
   close (client), close (server);
 
-  struct ucred peer = { 0 };
+  struct ucred peer = {};
   socklen_t size = sizeof peer;
   pid_t pid = fork ();
   client = pid == 0 ? socket (AF_UNIX, SOCK_STREAM, 0) : -1;
@@ -440,7 +440,7 @@ test_recvmmsg (void)
   check (recvmmsg (pair[1], messages, 3, MSG_DONTWAIT, NULL) < 0 && errno == EAGAIN,
          "... fails-without-any", "errno %d", errno);
   write (pair[0], "one", 3), write (pair[0], "three", 5);
-  check (recvmmsg (pair[1], messages, 3, 0, &(struct timespec){ 0 }) == 1,
+  check (recvmmsg (pair[1], messages, 3, 0, &(struct timespec){}) == 1,
          "... ends-when-its-time-is-over", "errno %d", errno);
   close (pair[0]), close (pair[1]);
 }

@@ -153,7 +153,7 @@ static void
 test_asynchronous_write (void)
 {
   static char bytes[REQUEST_BYTES];
-  struct aiocb request = { 0 };
+  struct aiocb request = {};
   int ends[2], result;
 
   socketpair (AF_UNIX, SOCK_STREAM, 0, ends);

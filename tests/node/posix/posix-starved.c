@@ -47,7 +47,7 @@ end_computing (int signal)
   has_computed = true;
 }
 
-static _Noreturn void
+[[noreturn]] static void
 compute_and_sleep (int ready)
 {
   sigset_t orders;

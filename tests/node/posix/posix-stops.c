@@ -34,7 +34,7 @@ await_blocked (pid_t pid)
   task_threads (task, &threads, &count);
   for (int looks = 0, quiet = 0; count > 0 && looks < LOOKS_MAX && quiet < QUIET_LOOKS; looks++)
     {
-      struct thread_basic_info info = { 0 };
+      struct thread_basic_info info = {};
 
       usleep (LOOK_US);
       thread_info (threads[0], THREAD_BASIC_INFO, (thread_info_t)&info,

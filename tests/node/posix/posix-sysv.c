@@ -52,7 +52,7 @@ test_operations (void)
   int id = semget (KEY, 3, IPC_CREAT | IPC_EXCL | 0600);
   struct sembuf both[] = { { 0, 2, 0 }, { 1, -1, IPC_NOWAIT } };
   struct timespec soon = { 0, 50000000 };
-  unsigned short values[3] = { 1, 2, 3 }, got[3] = { 0 };
+  unsigned short values[3] = { 1, 2, 3 }, got[3] = {};
 
   check (id >= 0 && semget (KEY, 4, 0) < 0 && errno == EINVAL, "semget", "errno %d", errno);
   check (semctl (id, 0, SETALL, values) == 0 && semctl (id, 0, GETALL, got) == 0
@@ -332,7 +332,7 @@ test_undo_without_call (void)
 {
   enum { VALUE = 23456 };
   int id = semget (IPC_PRIVATE, 1, 0600), status, fd;
-  char path[64], bytes[BYTES] = { 0 };
+  char path[64], bytes[BYTES] = {};
   pid_t pid = fork ();
 
   if (pid == 0)

@@ -31,8 +31,8 @@ static pthread_cond_t condition = PTHREAD_COND_INITIALIZER;
 static long counter;
 static volatile int atomic_counter;
 static int turn;
-static _Thread_local volatile long own = 5;
-static _Thread_local volatile char own_array[5000];
+static thread_local volatile long own = 5;
+static thread_local volatile char own_array[5000];
 
 static double
 seconds (void)

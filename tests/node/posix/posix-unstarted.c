@@ -356,7 +356,7 @@ run_unmapped_program (void)
 static long
 virtual_bytes (task_t task)
 {
-  struct task_basic_info info = { 0 };
+  struct task_basic_info info = {};
 
   task_info (task, TASK_BASIC_INFO, (task_info_t)&info, &(unsigned){ TASK_BASIC_INFO_COUNT });
   return info.virtual_size;
@@ -569,7 +569,7 @@ main (int argc, char **argv)
     return last_data != 1;
   alarm (60);
   test_changing_file ("a program that is overwritten starts whole or not at all",
-                      (struct change){ 0 });
+                      (struct change){});
   test_changing_file ("... or shortened", (struct change){ .shortens = true });
   test_changing_file ("... or overwritten without a memory object",
                       (struct change){ .refuses_map = true });

@@ -23,7 +23,7 @@ enum { BUSY_MS = 400, LEAST_MS = 200, MEMORY_KIB = 20000 };
 static long
 clock_ms (clockid_t clock)
 {
-  struct timespec time = { 0 };
+  struct timespec time = {};
 
   clock_gettime (clock, &time);
   return time.tv_sec * 1000 + time.tv_nsec / 1000000;
@@ -49,7 +49,7 @@ used_ms (const struct rusage *usage)
 static void
 test_child (const char *name, void (*child) (void), bool kill_it)
 {
-  struct rusage usage = { 0 }, before = { 0 }, after = { 0 };
+  struct rusage usage = {}, before = {}, after = {};
   struct tms times_before, times_after;
   int status = 0, fds[2];
   char done;
@@ -96,7 +96,7 @@ compute_in_grandchild (void)
 static void
 test_forgotten_child (const char *name, int options)
 {
-  struct rusage usage = { 0 };
+  struct rusage usage = {};
   int status = -1;
 
   if (fork () == 0)
@@ -150,7 +150,7 @@ test_thread_timer (void)
 {
   const struct itimerspec soon = { .it_value.tv_nsec = LEAST_MS * 1000000l };
   struct sigevent event = { .sigev_notify = SIGEV_SIGNAL, .sigev_signo = SIGUSR1 };
-  const struct timespec no_time = { 0 };
+  const struct timespec no_time = {};
   sigset_t signals;
   pthread_t thread;
   timer_t timer;
@@ -310,7 +310,7 @@ spin_until_profiled (void *rounding)
   setitimer (ITIMER_PROF, &(struct itimerval){ { 0, 50000 }, { 0, 50000 } }, NULL);
   for (long i = 0; i < 2000000000 && !is_profiled; i++)
     continue;
-  setitimer (ITIMER_PROF, &(struct itimerval){ 0 }, NULL);
+  setitimer (ITIMER_PROF, &(struct itimerval){}, NULL);
   return is_profiled ? rounding : NULL;
 }
 
@@ -337,7 +337,7 @@ test_virtual_timer (void)
       times (&after);
     }
   while (ms_of_ticks (after.tms_stime - before.tms_stime) < BUSY_MS);
-  setitimer (ITIMER_VIRTUAL, &(struct itimerval){ 0 }, &left);
+  setitimer (ITIMER_VIRTUAL, &(struct itimerval){}, &left);
   long passed_ms = (TIMER_S - left.it_value.tv_sec) * 1000 - left.it_value.tv_usec / 1000;
   long user_ms = ms_of_ticks (after.tms_utime - before.tms_utime);
   check (labs (passed_ms - user_ms) < SLACK_MS, "ITIMER_VIRTUAL counts user time",
@@ -363,7 +363,7 @@ test_computing_thread (void)
 static void
 test_freed_memory (void)
 {
-  struct rusage used = { 0 };
+  struct rusage used = {};
 
   if (fork () == 0)
     {
@@ -396,8 +396,8 @@ test_fast_timer (void)
 static void
 test_times_in_sigchld (void)
 {
-  struct signalfd_siginfo ended = { 0 };
-  siginfo_t stopped = { 0 };
+  struct signalfd_siginfo ended = {};
+  siginfo_t stopped = {};
   sigset_t signals;
 
   sigemptyset (&signals);
@@ -414,7 +414,7 @@ test_times_in_sigchld (void)
     sigwaitinfo (&signals, &stopped);
   kill (child, SIGKILL);
   read (fd, &ended, sizeof ended);
-  struct rusage usage = { 0 };
+  struct rusage usage = {};
   wait4 (child, NULL, 0, &usage);
   long stop_ms = (stopped.si_utime + stopped.si_stime) * 10;
   long end_ms = (ended.ssi_utime + ended.ssi_stime) * 10;
@@ -436,7 +436,7 @@ test_load (void)
   FILE *file = fopen ("/proc/loadavg", "r");
   check (load >= 0.1 && file && fscanf (file, "%lf", &told) == 1 && told > 0, "load", "%.2f, %.2f",
          load, told);
-  double all[3] = { 0 };
+  double all[3] = {};
   getloadavg (all, 3);
   check (all[1] > 0 && all[2] > 0, "... over longer times", "%.2f, %.2f", all[1], all[2]);
 }

@@ -21,7 +21,7 @@ static int
 first_error (mach_port_t file, mach_port_t reply)
 {
   struct message answer;
-  mig_reply_header_t head = { 0 };
+  mig_reply_header_t head = {};
 
   /* The server takes the earlier requests first.  */
   head.RetCode = io_stat (file, &(io_statbuf_t){ 0 });

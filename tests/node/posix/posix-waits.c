@@ -95,7 +95,7 @@ test_dead_owner (void)
   if (fork () == 0)
     _exit (pthread_mutex_lock (mutex));
   wait (NULL);
-  int error = pthread_mutex_timedlock (mutex, &(struct timespec){ 0 });
+  int error = pthread_mutex_timedlock (mutex, &(struct timespec){});
   check (error == EOWNERDEAD, "a lock without time to wait finds a dead owner", "%d", error);
 }
 
@@ -186,7 +186,7 @@ test_queue_limit (void)
   unsigned queued = 0;
 
   getrlimit (RLIMIT_SIGPENDING, &limit);
-  while (sigqueue (getpid (), SIGRTMIN, (union sigval){ 0 }) == 0)
+  while (sigqueue (getpid (), SIGRTMIN, (union sigval){}) == 0)
     queued++;
   check (queued == limit.rlim_cur, "as many signals wait as the limit tells", "%u", queued);
 }

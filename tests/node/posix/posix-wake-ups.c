@@ -104,7 +104,7 @@ poll_unblocked (void *unused)
   sigset_t none;
 
   sigemptyset (&none);
-  ppoll (NULL, 0, &(struct timespec){ 0 }, &none);
+  ppoll (NULL, 0, &(struct timespec){}, &none);
   return NULL;
 }
 
@@ -117,7 +117,7 @@ test_other_threads_mask (void)
   raise (SIGURG);
   pthread_create (&thread, NULL, poll_unblocked, NULL);
   pthread_join (thread, NULL);
-  check (sigtimedwait (&set, NULL, &(struct timespec){ 0 }) == SIGURG,
+  check (sigtimedwait (&set, NULL, &(struct timespec){}) == SIGURG,
          "one thread's mask discards no signal of another thread", "it is gone");
 }
 

@@ -56,7 +56,7 @@ test_ended (void (*take) (void), const char *name)
 static inline unsigned
 available_percent (void)
 {
-  struct vm_cache_statistics files = { 0 };
+  struct vm_cache_statistics files = {};
   struct sysinfo now;
 
   sysinfo (&now);

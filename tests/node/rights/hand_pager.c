@@ -112,7 +112,7 @@ result_of (mach_port_t to)
 int32_t
 supply_as (uint64_t offset, size_t bytes, bool reply, vm_prot_t locked, bool precious)
 {
-  static _Alignas (PAGE_BYTES) char pages[BOX_MAPPED_PAGES * PAGE_BYTES];
+  static alignas (PAGE_BYTES) char pages[BOX_MAPPED_PAGES * PAGE_BYTES];
   mach_msg_type_t *data;
 
   message_begin (&message, DATA_SUPPLY);

@@ -166,7 +166,7 @@ send_body (uint64_t to, int32_t id, const uint8_t *body, size_t bytes, bool comp
 static void
 odd_size (unsigned count)
 {
-  send_body (root, some_id (), (const uint8_t *)"12345", 5, false, &(struct wire_needs){ 0 });
+  send_body (root, some_id (), (const uint8_t *)"12345", 5, false, &(struct wire_needs){});
 }
 
 /* Sends random bodies of all kinds that netmsg accepts as messages. The peer's kernel must accept
@@ -406,7 +406,7 @@ static void
 burst (unsigned count)
 {
   struct named lookup = named (LARGE_FILE);
-  uint64_t files[BURST_PORTS_MAX], body[WIRE_REGIONS_MAX][2] = { 0 };
+  uint64_t files[BURST_PORTS_MAX], body[WIRE_REGIONS_MAX][2] = {};
   struct wire_needs needs;
 
   if (count > BURST_PORTS_MAX)

@@ -36,7 +36,7 @@ visit (void)
 static bool
 await_init (void)
 {
-  mach_port_status_t status = { 0 };
+  mach_port_status_t status = {};
   int32_t place;
 
   object = new_port ();

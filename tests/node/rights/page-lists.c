@@ -54,7 +54,7 @@ is_any_page (const vm_page_info_t *page)
 static bool
 return_wired_page (void)
 {
-  struct page_history history = { 0 };
+  struct page_history history = {};
   vm_address_t address;
   vm_size_t bytes = 3 * PAGE_BYTES;
   struct paged *paged = paged_new (PAGED_SILENT, bytes, &address);
@@ -107,7 +107,7 @@ begin (uint64_t bytes, mach_port_t *name)
 static void
 supply (uint64_t from, uint64_t to)
 {
-  static _Alignas (PAGE_BYTES) char pages[SUPPLY_BYTES];
+  static alignas (PAGE_BYTES) char pages[SUPPLY_BYTES];
 
   controls_answered (&controls, control, from, to);
   for (; from < to; from += SUPPLY_BYTES)
@@ -144,7 +144,7 @@ leave_refusal (void)
 static bool
 fill (uint64_t bytes, mach_port_t name)
 {
-  struct page_history nothing = { 0 };
+  struct page_history nothing = {};
 
   supply (0, PAGE_BYTES);
   supply (2 * PAGE_BYTES, bytes);

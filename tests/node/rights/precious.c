@@ -33,7 +33,7 @@ have_mapped (mach_port_t *control)
 int
 main (int argc, char **argv)
 {
-  static _Alignas (4096) char pages[MEBIBYTE];
+  static alignas (4096) char pages[MEBIBYTE];
   mach_port_t controls[OBJECTS];
   mach_port_type_t type = 0;
   long mib = 0;

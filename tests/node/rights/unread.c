@@ -65,7 +65,7 @@ hide_ports (mach_port_t *ports)
 static bool
 send_mebibyte (mach_port_t port)
 {
-  static _Alignas (4096) char pages[MEBIBYTE];
+  static alignas (4096) char pages[MEBIBYTE];
 
   message_begin (&message, ID_PLAIN);
   message_add_memory (&message, pages, MEBIBYTE, false);
@@ -255,8 +255,8 @@ send_behind_long_message (void)
 static size_t
 free_bytes (void)
 {
-  struct vm_statistics now = { 0 };
-  struct vm_cache_statistics files = { 0 };
+  struct vm_statistics now = {};
+  struct vm_cache_statistics files = {};
 
   vm_statistics (mach_task_self (), &now);
   vm_cache_statistics (mach_task_self (), &files);

@@ -116,7 +116,7 @@ static int
 serve (mach_port_t file, mach_port_t directory)
 {
   mach_port_t port = new_port (), home = new_port ();
-  struct haul haul = { 0 };
+  struct haul haul = {};
 
   if (set_translator (file, port))
     return 1;

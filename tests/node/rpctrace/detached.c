@@ -147,7 +147,7 @@ check_once (mach_port_t once, mach_port_t port, const char *where)
 static void
 take_onces (struct message *message, mach_port_t onces[2], const char *where)
 {
-  struct message_item item = { 0 };
+  struct message_item item = {};
 
   check (message_next (message, &item) && item.name == MACH_MSG_TYPE_PORT_SEND_ONCE
              && item.number == 2,
@@ -162,8 +162,8 @@ take_onces (struct message *message, mach_port_t onces[2], const char *where)
 static void
 check_messages (struct message *message, mach_port_t port, mach_port_t file, const char *where)
 {
-  mach_port_t came = MACH_PORT_NULL, inner = MACH_PORT_NULL, once = MACH_PORT_NULL,
-              onces[4] = { 0 }, reply;
+  mach_port_t came = MACH_PORT_NULL, inner = MACH_PORT_NULL, once = MACH_PORT_NULL, onces[4] = {},
+              reply;
   mach_msg_type_name_t disposition = 0;
   int32_t number = 0;
 

@@ -38,7 +38,7 @@ wait_for_stop (mach_port_t task, bool stopped)
 {
   for (long end = now_ms () + STOP_MS; now_ms () < end;)
     {
-      struct task_basic_info info = { 0 };
+      struct task_basic_info info = {};
       mach_msg_type_number_t words = TASK_BASIC_INFO_COUNT;
 
       usleep (1000);
@@ -48,7 +48,7 @@ wait_for_stop (mach_port_t task, bool stopped)
     }
 }
 
-static void __attribute__ ((noreturn))
+[[noreturn]] static void
 end_when_stopped (mach_port_t parent, unsigned delay_ms, unsigned stops)
 {
   while (stops-- > 0)

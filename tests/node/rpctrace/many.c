@@ -13,7 +13,7 @@
 
 enum { SENT_TO = 20, AT_CHILD = 0x4711, ID = 470100, PAUSE_US = 20000 };
 
-static void __attribute__ ((noreturn))
+[[noreturn]] static void
 send_until_dead (void)
 {
   static struct message message;

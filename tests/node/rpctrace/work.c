@@ -50,7 +50,7 @@ static struct names
 names (void)
 {
   mach_msg_type_number_t types_count = 0;
-  struct names names = { 0 };
+  struct names names = {};
 
   if (mach_port_names (mach_task_self (), &names.list, &names.count, &names.types, &types_count)
       != KERN_SUCCESS)
@@ -253,7 +253,7 @@ calls (unsigned long count)
 static int
 until (unsigned threads)
 {
-  struct worker workers[THREADS_MAX] = { 0 }, first = { .number = 99 };
+  struct worker workers[THREADS_MAX] = {}, first = { .number = 99 };
   unsigned long rounds = 0, wrongs = 0;
   struct names before;
 

@@ -38,7 +38,7 @@ keep_mapping (void *file)
   {
     mach_msg_header_t header;
     char rest[256];
-  } answer = { 0 };
+  } answer = {};
   bool good;
   do
     {

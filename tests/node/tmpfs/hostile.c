@@ -198,7 +198,7 @@ drops_right (mach_port_t object, mach_msg_id_t id)
       mach_port_name_inlined_t port;
     } request;
     union answer answer;
-  } message = { 0 };
+  } message = {};
 
   message.request.header = (mach_msg_header_t){
     .msgh_bits = MACH_MSGH_BITS_COMPLEX

@@ -36,7 +36,7 @@ void
 test_late_memory (void)
 {
   mach_port_t pager = silent_port (), reply = mach_reply_port (), kernel;
-  mach_port_t objects[MAPPED_FILES][2] = { 0 };
+  mach_port_t objects[MAPPED_FILES][2] = {};
   file_t written = open_nameless (), spare = open_nameless (), mapped[MAPPED_FILES];
   union
   {

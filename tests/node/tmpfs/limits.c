@@ -19,7 +19,7 @@ limit (const char *option)
 static long
 free_blocks (void)
 {
-  fsys_statfsbuf_t room = { 0 };
+  fsys_statfsbuf_t room = {};
   file_statfs (as_root, &room);
   return room.f_bfree;
 }

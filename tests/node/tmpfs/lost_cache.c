@@ -172,7 +172,7 @@ lose_loan (file_t file, uint64_t machine)
 static int64_t
 modified_ns (file_t file)
 {
-  io_statbuf_t status = { 0 };
+  io_statbuf_t status = {};
 
   io_stat (file, &status);
   return status.st_mtim.tv_sec * 1000000000 + status.st_mtim.tv_nsec;
@@ -308,7 +308,7 @@ test_two_translators (void)
   mach_port_t old = mach_reply_port ();
   mig_reply_header_t answers[REQUESTS];
   pthread_t threads[REQUESTS];
-  struct item number = { 0 };
+  struct item number = {};
   int successes = 0, refusals = 0;
 
   dir_mkdir (second_root, "listed", 0755);

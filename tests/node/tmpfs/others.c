@@ -210,7 +210,7 @@ test_user_with_many_groups (file_t node)
 {
   enum { GROUPS = 20, LOOKUPS = 2000 };
   uid_t ids[GROUPS];
-  struct found found = { 0 };
+  struct found found = {};
   file_t root;
   for (int i = 0; i < GROUPS; i++)
     ids[i] = 3000 + i;

@@ -25,7 +25,7 @@ finish (void **state)
 static void
 holes_are_zeros (void **state)
 {
-  struct file_pages file = { 0 };
+  struct file_pages file = {};
   char text[16] = "xxxxxxxx";
   assert_int_equal (file_pages_write (&pool, &file, 1 << 20, "end", 3), 3);
   assert_int_equal (file.pages, 1);
@@ -40,7 +40,7 @@ holes_are_zeros (void **state)
 static void
 holes_are_skipped (void **state)
 {
-  struct file_pages file = { 0 };
+  struct file_pages file = {};
   uint64_t at = 0;
   assert_false (file_pages_next (&file, &at));
   file_pages_write (&pool, &file, 5 * 4096 + 1, "a", 1);
@@ -58,8 +58,8 @@ holes_are_skipped (void **state)
 static void
 a_used_page_comes_back_clean (void **state)
 {
-  struct file_pages one = { 0 }, two = { 0 };
-  char page[4096], zeros[4096] = { 0 };
+  struct file_pages one = {}, two = {};
+  char page[4096], zeros[4096] = {};
   memset (page, 'a', sizeof (page));
   file_pages_write (&pool, &one, 0, page, sizeof (page));
   file_pages_cut (&pool, &one, 0);
@@ -73,7 +73,7 @@ a_used_page_comes_back_clean (void **state)
 static void
 cutting_clears_the_last_page (void **state)
 {
-  struct file_pages file = { 0 };
+  struct file_pages file = {};
   char text[8];
   file_pages_write (&pool, &file, 0, "abcdefgh", 8);
   file_pages_cut (&pool, &file, 3);
@@ -85,7 +85,7 @@ cutting_clears_the_last_page (void **state)
 static void
 a_full_pool_gives_what_it_has (void **state)
 {
-  struct file_pages file = { 0 };
+  struct file_pages file = {};
   static char data[5 * 4096];
   pool.pages_max = 3;
   assert_int_equal (file_pages_write (&pool, &file, 100, data, sizeof (data)), 3 * 4096 - 100);
@@ -99,7 +99,7 @@ a_full_pool_gives_what_it_has (void **state)
 static void
 arenas_go_back (void **state)
 {
-  struct file_pages file = { 0 };
+  struct file_pages file = {};
   static char data[1 << 20];
   for (int i = 0; i < 16; i++)
     file_pages_write (&pool, &file, (uint64_t)i << 20, data, sizeof (data));
@@ -113,7 +113,7 @@ static void
 free_pages_in_memory_count (void **state)
 {
   enum { PAGE = TMPFS_PAGE_BYTES, ARENAS = POOL_BYTES / PAGE / TMPFS_ARENA_PAGES };
-  struct file_pages large = { 0 }, small = { 0 };
+  struct file_pages large = {}, small = {};
   uint64_t before = heap.used;
   for (int i = 0; i < ARENAS; i++)
     {
@@ -139,7 +139,7 @@ static void
 like_an_array (void **state)
 {
   static unsigned char model[MODEL_BYTES], got[MODEL_BYTES], piece[70000];
-  struct file_pages file = { 0 };
+  struct file_pages file = {};
   uint32_t seed = 7;
   for (int round = 0; round < 2000; round++)
     {
@@ -165,7 +165,7 @@ room_is_made_where_holes_are (void **state)
 {
   enum { PAGE = TMPFS_PAGE_BYTES };
   static char got[3 * PAGE];
-  struct file_pages file = { 0 };
+  struct file_pages file = {};
   assert_int_equal (file_pages_write (&pool, &file, PAGE, "kept", 4), 4);
   assert_false (file_pages_exist (&file, 0));
   assert_true (file_pages_exist (&file, PAGE + 1));

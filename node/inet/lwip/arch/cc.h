@@ -10,7 +10,7 @@
 
 /* Writes a line to the console and ends the program.  lwIP must not go on after a failed
    assertion.  */
-void port_assert_failed (const char *what, const char *file, int line) __attribute__ ((noreturn));
+[[noreturn]] void port_assert_failed (const char *what, const char *file, int line);
 void port_diagnose (const char *format, ...) __attribute__ ((format (printf, 1, 2)));
 uint32_t port_random (void);
 uint16_t port_checksum (const void *data, int length);
