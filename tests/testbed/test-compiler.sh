@@ -32,9 +32,10 @@ result '... and so does ./drove'
 
 cat >"$folder/union.c" <<'END'
 union item { char first; char all[64]; };
-[[gnu::noinline]] static void soil (void) { volatile char old[256]; for (int i = 0; i < 256; i++) old[i] = 1; }
-[[gnu::noinline]] static int last (void) { volatile union item item = { .first = 1 }; return item.all[63]; }
-int main (void) { soil (); return last (); }
+[[gnu::noipa]] static void soil (void) { volatile char old[256]; for (int i = 0; i < 256; i++) old[i] = 1; }
+[[gnu::noipa]] static int middle (const union item *item) { return item->all[32]; }
+[[gnu::noipa]] static int fill (char c) { union item item = { .first = c }; return middle (&item); }
+int main (void) { soil (); return fill (1); }
 END
 # shellcheck disable=SC2016 # make expands it
 make -s --eval 'union: ; $(CC) $(STD) -o $(folder)/union $(folder)/union.c && $(folder)/union' \
