@@ -201,6 +201,14 @@ long_file_size (void)
   return lseek (fd, 0, SEEK_END) == 0 ? 0 : 4;
 }
 
+static bool
+can_allocate (size_t bytes)
+{
+  void *volatile block = malloc (bytes); /* the compiler would leave out an unused malloc */
+
+  return block != NULL;
+}
+
 static int
 memory (void)
 {
@@ -208,7 +216,7 @@ memory (void)
     return 1;
   if (mmap (NULL, 2 * MEMORY_BYTES, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0) != MAP_FAILED)
     return 2;
-  return errno == ENOMEM && malloc (2 * MEMORY_BYTES) == NULL && malloc (100000) != NULL ? 0 : 3;
+  return errno == ENOMEM && !can_allocate (2 * MEMORY_BYTES) && can_allocate (100000) ? 0 : 3;
 }
 
 /* Returns how many mappings of BYTES fit, but stops at twice the limit.  */
