@@ -473,8 +473,8 @@ end_above (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach
 }
 
 /* Ends one large program.  Resident sizes come first, because they are quickly known; but not if
-   more memory has no known owner than they show.  The exact count takes seconds for hundreds of tasks.  So
-   once it has found nothing, only end_largest repeats it.  */
+   more memory has no known owner than they show.  The exact count takes seconds for hundreds of
+   tasks.  So once it has found nothing, only end_largest repeats it.  */
 static bool
 end_large (const mach_port_t *tasks, unsigned count, unsigned most)
 {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests that wait for a silent pager cannot keep a server's memory for ever, or fill the
    machine.  */
+#include <mach/gnumach.h>
 #include <mach/mig_errors.h>
 #include <mach/thread_switch.h>
 #include <string.h>
@@ -85,10 +86,14 @@ test_pager_of_copies (void)
          "a server takes no memory that stays its pager's", "not refused");
 }
 
+/* The servers count the kernel's cache as available.  Earlier programs decide its size.  */
 static long
 available_pages (void)
 {
-  return sysconf (_SC_AVPHYS_PAGES);
+  struct vm_cache_statistics files = {};
+
+  vm_cache_statistics (mach_task_self (), &files);
+  return sysconf (_SC_AVPHYS_PAGES) + files.cache_count;
 }
 
 static void
