@@ -3,19 +3,9 @@
    tasks_receive.c and tasks.c.  */
 #include "sim/world/internal.h"
 #include "sim/kernel/check.h"
+#include "sim/world/tasks.h"
 
 typedef void visitor (struct world *, struct task *, mk_name, uint32_t type, uid, void *);
-
-/* NAME must be a receive right of T.  */
-static struct mk_receive_status
-status_of (struct task *t, mk_name name)
-{
-  struct mk_receive_status status;
-  enum mk_result result = mk_get_receive_status (t->mk, name, &status);
-
-  dr_assert (result == MK_SUCCESS);
-  return status;
-}
 
 /* Calls VISIT for every name of every task that denotes port ONLY, or any port if ONLY is 0.  */
 static void
@@ -153,7 +143,7 @@ return_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid 
   if (to == 0 || w->faults || world_tainted (w, u) || world_tainted (w, to)
       || !(type & MK_TYPE_RECEIVE) || !anyone_has (w, to, MK_TYPE_RECEIVE))
     return;
-  if (!status_of (t, name).pdrequest)
+  if (!tasks_status (t, name).pdrequest)
     world_violate (w, "R1", "task %u: port %u has lost its request to go to port %u", t->number, u,
                    to);
 }
@@ -172,7 +162,7 @@ false_death (const struct world *w, uid u)
 static void
 check_onces (struct world *w, struct task *t, mk_name name, uid u)
 {
-  struct mk_receive_status status = status_of (t, name);
+  struct mk_receive_status status = tasks_status (t, name);
   if (w->faults || w->options.hostile || status.msgcount > 0)
     return;
   if (w->options.scarce || w->came_back ? (int)status.sorights > (int)w->port[u].onces
@@ -186,7 +176,7 @@ check_onces (struct world *w, struct task *t, mk_name name, uid u)
 static void
 check_request (struct world *w, struct task *t, mk_name name, uid u)
 {
-  struct mk_receive_status status = status_of (t, name);
+  struct mk_receive_status status = tasks_status (t, name);
   if (w->port[u].requested && !status.nsrequest && status.msgcount == 0)
     world_violate (w, "R3", "port %u has lost its no-senders request, or the notification", u);
 }
@@ -214,7 +204,7 @@ rest_visit (struct world *w, struct task *t, mk_name name, uint32_t type, uid u,
   if ((type & MK_TYPE_RECEIVE) && !(type & MK_TYPE_SEND) && w->port[u].requested
       && !anyone_has (w, u, MK_TYPE_SEND))
     {
-      struct mk_receive_status status = status_of (t, name);
+      struct mk_receive_status status = tasks_status (t, name);
       /* A silent node that may have a right to the port never gives it back.  */
       bool kept = hostile_silent (w) && w->port[u].known;
       /* A delayed message is a sender, and so is a send right in one.  */

@@ -30,6 +30,16 @@ tasks_type (struct task *t, mk_name name)
   return type & ~(uint32_t)MK_TYPE_DNREQUEST;
 }
 
+struct mk_receive_status
+tasks_status (struct task *t, mk_name name)
+{
+  struct mk_receive_status status;
+  enum mk_result result = mk_get_receive_status (t->mk, name, &status);
+
+  dr_assert (result == MK_SUCCESS);
+  return status;
+}
+
 void
 tasks_forget (struct task *t)
 {

@@ -7,6 +7,8 @@
 
 /* Returns the type of NAME without the dead-name request bit, or 0 if the name is free.  */
 uint32_t tasks_type (struct task *, mk_name);
+/* Returns the status of NAME, which must be a receive right.  */
+struct mk_receive_status tasks_status (struct task *, mk_name);
 /* Returns true if NAME is a root port of its node.  Such a port must stay.  */
 bool tasks_is_root (struct world *, struct task *, mk_name);
 /* Returns a random name with a right of one of the TYPES, or MK_NULL.  */

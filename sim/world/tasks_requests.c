@@ -17,8 +17,7 @@ tasks_request (struct world *w, struct task *t)
   struct port_record *port = &w->port[t->names[name]];
   if (tasks_type (t, name) & MK_TYPE_RECEIVE)
     {
-      struct mk_receive_status status;
-      mk_get_receive_status (t->mk, name, &status);
+      struct mk_receive_status status = tasks_status (t, name);
       if (mk_request_notification (t->mk, name, MK_NOTIFY_NO_SENDERS, status.mscount + 1, name,
                                    MK_MAKE_SEND_ONCE, &previous)
           == MK_SUCCESS)
