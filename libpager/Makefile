@@ -31,6 +31,9 @@ MIGCOMSFLAGS = -prefix libpager_
 
 include ../Makeconf
 
+# As in Drove's Makefile.  The compiler must be GCC 16 or later.
+CFLAGS += -fzero-init-padding-bits=all
+
 # Only the functions of the interface are visible to a server that is linked statically.
 pager.o: $(parts:=.o)
 pager_pic.o: $(parts:=_pic.o)

@@ -8,7 +8,8 @@ NODE_PAGER_HEADERS := $(B)/node/sysroot/include/hurd/pager.h $(B)/node/sysroot/i
 pager_dir := $(B)/node/libpager
 pager_sources := $(wildcard libpager/*.c) mach/kernel_message.c mach/name_port.c mach/refusals.c $(CORE_PAGES_SRC) $(CORE_BASE_SRC)
 pager_objects := $(pager_sources:%.c=$(pager_dir)/%.o) $(pager_dir)/memory_object_S.o
-pager_cflags = $(STD) -O2 -g -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -DALSO_FOR_THE_HURD -I. -I$(pager_dir) $(WARN)
+# The Hurd's own build compiles these sources as GNU C99 (see Makefile), so this one does too.
+pager_cflags = $(STD) -std=gnu99 -O2 -g -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -DALSO_FOR_THE_HURD -I. -I$(pager_dir) $(WARN)
 
 $(NODE_PAGER_HEADERS): $(B)/node/sysroot/include/hurd/%.h: libpager/%.h
 	@mkdir -p $(@D)

@@ -36,7 +36,7 @@ struct memory_item
   vm_offset_t data;
 };
 
-static_assert (7 * sizeof (struct memory_item) <= MESSAGE_BODY_BYTES, "room for each message");
+_Static_assert (7 * sizeof (struct memory_item) <= MESSAGE_BODY_BYTES, "room for each message");
 
 static void
 begin (struct kernel_message *m, mach_msg_id_t id, mach_port_t control)
