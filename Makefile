@@ -11,9 +11,9 @@ MAKEFLAGS += --no-builtin-rules
 top := $(abspath $(dir $(lastword $(MAKEFILE_LIST))))
 B := build
 CC := gcc
-# Without the second option, an initializer can leave old bytes in a union, and a message shows them.
+# Without the second option, an initializer can leave old bytes in a union, which a message would leak.
 STD := -std=gnu23 -fzero-init-padding-bits=all
-# Debian's sources predate C23.  Some also rely on an initializer to clear a whole union.
+# For Debian's sources that predate C23.  They may rely on an initializer to clear a whole union.
 OLD_STD := -std=gnu17 -fzero-init-padding-bits=unions
 
 gcc_complaint := $(shell tools/check-gcc 2>&1)

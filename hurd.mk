@@ -36,6 +36,9 @@ on_objects := $(on_sources:%.c=$(B)/%.o) $(B)/mig/exec_user.o
 
 compile = $(CC) $(STD) $(CFLAGS) $(tuning) -fno-strict-aliasing -D_GNU_SOURCE $(SYSTEM_CPPFLAGS) -I. -I$(B)/mig -Wall
 
+gcc_complaint := $(shell tools/check-gcc '$(CC)' 2>&1)
+$(if $(gcc_complaint),$(error $(gcc_complaint)))
+
 .PHONY: all netmsg on libpager rpctrace install clean
 .DELETE_ON_ERROR:
 all: netmsg on libpager rpctrace

@@ -11,8 +11,8 @@ $(dash_tree)/.compiled: $(B)/src/.dash $(B)/src/.musl node/ports/dash-config.h n
 	cp node/ports/dash-config.h $(dash_tree)/config.h
 	cd $(dash_tree) && { \
 	sh ./mktokens && \
-	for tool in mkinit mksyntax mknodes; do gcc -O1 -w -DBSD=1 -DSHELL -o $$tool $$tool.c || exit 1; done && \
-	gcc -O1 -w -o mksignames mksignames.c $(abspath $(B)/src/musl/src/signal/sigrtmin.c) && \
+	for tool in mkinit mksyntax mknodes; do gcc $(OLD_STD) -O1 -w -DBSD=1 -DSHELL -o $$tool $$tool.c || exit 1; done && \
+	gcc $(OLD_STD) -O1 -w -o mksignames mksignames.c $(abspath $(B)/src/musl/src/signal/sigrtmin.c) && \
 	gcc -E -x c -include config.h -DBSD=1 -DSHELL -o builtins.def builtins.def.in && sh ./mkbuiltins builtins.def && \
 	sources=$$(ls *.c bltin/*.c | grep -v '^mk\|^builtins.c') && \
 	./mkinit $$(echo "$$sources" | grep -v 'init.c\|nodes.c\|syntax.c\|signames.c') && \

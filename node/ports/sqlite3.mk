@@ -25,12 +25,12 @@ node_root_files += $(B)/node/root/bin/sqlite3
 # The same programs for the host. The nodes must print the same as these.
 $(B)/host/reference/sqlite3: $(sqlite3_tree)/.generated
 	@mkdir -p $(@D)
-	$(CC) -O0 -w $(sqlite3_options) -I$(sqlite3_tree) -o $@ $(sqlite3_tree)/sqlite3.c $(sqlite3_tree)/shell.c -lm -lpthread
+	$(CC) $(OLD_STD) -O0 -w $(sqlite3_options) -I$(sqlite3_tree) -o $@ $(sqlite3_tree)/sqlite3.c $(sqlite3_tree)/shell.c -lm -lpthread
 
 $(B)/host/reference/lua: $(B)/src/.lua5.4
 	@mkdir -p $(B)/host/reference/lua-objects
 	echo '#define DEB_HOST_MULTIARCH "lib"' >$(@D)/lua-objects/lua5.4-deb-multiarch.h
-	$(CC) -O1 -w -I$(@D)/lua-objects -DLUA_USE_POSIX -o $@ $$(ls $(B)/src/lua5.4/src/*.c | grep -v luac.c) -lm
+	$(CC) $(OLD_STD) -O1 -w -I$(@D)/lua-objects -DLUA_USE_POSIX -o $@ $$(ls $(B)/src/lua5.4/src/*.c | grep -v luac.c) -lm
 
 .PHONY: reference-programs
 reference-programs: $(B)/host/reference/sqlite3 $(B)/host/reference/lua

@@ -196,7 +196,7 @@ leave_mark (mach_port_t mark)
   struct
   {
     mach_msg_header_t head;
-    mach_msg_type_t unsent; /* GCC cannot see that send_or_destroy reads no item */
+    mach_msg_type_t spare; /* never sent; without it GCC warns of reads past the header */
   } message = { .head = { .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_MOVE_SEND, 0),
                           .msgh_size = sizeof message.head,
                           .msgh_remote_port = mark } };

@@ -1,6 +1,7 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Checks that an old compiler is refused in one line, and that initializers clear unions. Prints TAP.
+# Checks that an old compiler is refused in one line, that initializers clear unions, and that
+# the engines suit programs in C11. Prints TAP.
 cd "$(dirname "$0")/../.." || exit 1
 folder=$(mktemp -d) || exit 1
 trap 'rm -rf "$folder"' EXIT
@@ -23,7 +24,7 @@ refuses_old_gcc() # COMMAND...
 		grep -q 'needs GCC 16 or later, but gcc is 12.2.0' "$folder/log"
 }
 
-echo 1..3
+echo 1..4
 printf '#!/bin/sh\necho 12.2.0\n' >"$folder/gcc" && chmod +x "$folder/gcc"
 refuses_old_gcc make --no-print-directory help
 result 'make names the compiler that it needs'
@@ -41,4 +42,7 @@ END
 make -s --eval 'union: ; $(CC) $(STD) -o $(folder)/union $(folder)/union.c && $(folder)/union' \
 	folder="$folder" union >"$folder/log" 2>&1
 result 'an initializer leaves no old bytes in a union'
+
+gcc -std=gnu11 -fsyntax-only -I. core/*/*.c netmsg/{keys,peers}.c >"$folder/log" 2>&1
+result 'the engines also compile as GNU C11'
 exit $failed

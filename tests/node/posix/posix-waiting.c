@@ -86,7 +86,7 @@ test_pager_of_copies (void)
          "a server takes no memory that stays its pager's", "not refused");
 }
 
-/* The servers count the kernel's cache as available.  Earlier programs decide its size.  */
+/* The servers count the kernel's cache as available.  Its size depends on earlier tests.  */
 static long
 available_pages (void)
 {
