@@ -472,9 +472,9 @@ end_above (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach
   return true;
 }
 
-/* Ends one large program.  Resident sizes come first, because they are quickly known; but not if
-   more memory has no known owner than they show.  The exact count takes seconds for hundreds of
-   tasks.  So once it has found nothing, only end_largest repeats it.  */
+/* Ends one large program.  Resident sizes are quickly known, so they usually come first.  The exact
+   count comes first if the memory without a known owner exceeds their sum.  That count takes
+   seconds for hundreds of tasks.  So once it has found nothing, only end_largest repeats it.  */
 static bool
 end_large (const mach_port_t *tasks, unsigned count, unsigned most)
 {
