@@ -53,7 +53,8 @@ $(NODE_HEADERS): $(node_musl)/lib/libc.a $(mach_stubs)/.made $(mach_plain_header
 mach_runtime := $(patsubst node/musl/mach/%,$(B)/node/mach/%.o,$(wildcard node/musl/mach/*.[cS]))
 
 $(B)/node/mach/%.o: node/musl/mach/% $(NODE_HEADERS) node/posix/posix_thread.h mach/kernel_object.h mach/unsent.h \
-		mach/drop_port.h mach/machine_bytes.h mach/whole.h $(wildcard node/musl/mach/*.h)
+		mach/drop_port.h mach/machine_bytes.h mach/whole.h mach/farewell.h mach/memory_ids.h core/pages/many.h \
+		node/posix/include/hurd_abi.h $(wildcard node/musl/mach/*.h)
 	@mkdir -p $(@D)
 	$(NODE_CC) $(STD) -O2 -mgeneral-regs-only $(WARN) -ffunction-sections -Inode/posix -iquote . -c -o $@ $<
 

@@ -53,7 +53,8 @@ typedef mach_port_t (*mach_port_holder_t) (const mach_msg_header_t *request);
    request arrives again at the same port. If that fails, the sender gets KERN_MEMORY_ERROR
    (EFAULT). TRUE can also mean that such a request has taken the place of REQUEST.
 
-   If the machine cannot spare the memory, the sender gets KERN_RESOURCE_SHORTAGE (ENOMEM).
+   If the machine cannot spare the memory, the sender gets KERN_RESOURCE_SHORTAGE (ENOMEM). If the
+   request has to make room for others, the sender gets EUSERS and may ask again.
 
    A server's loop must call this before anything else looks at the memory or at the message's
    number. mach_msg_server does so.  */

@@ -12,16 +12,24 @@
    server only a little.
 
    A kernel's messages to a memory object must stay in their order, or the object would take the
-   kernel's end for the end of its changes. So a message of a kernel whose earlier one waits waits,
-   too. None may be lost, because the kernel has already dropped the pages in it. If there is no
-   thread for such a message, the receiving thread touches its memory.
+   kernel's end for the end of its changes.  So such a message waits behind its kernel's earlier
+   ones, and so does netmsg's farewell.  The question whether pages have arrived names no kernel, so
+   it waits behind the messages of all.  No kernel's message may be lost, because the kernel has
+   already dropped the pages in it.  If there is no thread for such a message, the receiving thread
+   touches its memory.
 
-   A waiting request keeps memory that init cannot free.  So none waits with a receive right, which
-   may be its own pager's, and whose queue has no limit.  In a shortage only few may wait, and not
-   for long: one page of a request can keep a large memory object.  */
+   A waiting request keeps memory that init cannot free.  In a shortage only few may wait, and not
+   for long: one page of a request can keep a large memory object.  A receive right may be that of
+   the request's own pager, and its queue has no limit.  So only a kernel's message waits with one,
+   and not for long either.  A request that is given up is not carried out, and its sender may ask
+   again.  */
+#include "core/pages/many.h"
+#include "mach/farewell.h"
 #include "mach/kernel_object.h"
 #include "mach/memory.h"
+#include "mach/memory_ids.h"
 #include "guard.h"
+#include "include/hurd_abi.h"
 #include "touch.h"
 #include <stdlib.h>
 #include <string.h>
@@ -32,11 +40,9 @@ enum {
   WAITING_MAX = 64,             /* threads; for each one more, the oldest request is given up */
   REQUEST_BYTES_MAX = 64 << 20, /* of memory in one request, which the server will own */
   SHORTAGE_PERCENT = 20,        /* with less memory available; init ends programs below 16 % */
-  SHORTAGE_BYTES_MAX = 2 << 20, /* may wait then, */
-  SHORTAGE_TICKS = 200,         /* and for so long, if they need a pager */
-  READY_ID = 23198,   /* of the message that brings a request back; only this file sends it */
-  PAGER_FIRST = 2200, /* of the requests of memory_object.defs */
-  PAGER_LAST = 2299,
+  SHORTAGE_BYTES_MAX = 2 << 20, /* may wait then */
+  HURRIED_TICKS = 200,          /* for a pager in a shortage, or while an urgent request waits */
+  READY_ID = 23198, /* of the message that brings a request back; only this file sends it */
   /* The kernel counts only 65,534 references to a name, so few rights may wait.  */
   REQUEST_RIGHTS_MAX = 2048,   /* in one request; an exec has one for each descriptor */
   WAITING_RIGHTS_MANY = 16384, /* in all; beyond that, the oldest request is given up */
@@ -51,6 +57,7 @@ struct waiting
   mach_port_t port;   /* the port that received the request; a send right, which keeps the name */
   mach_port_t kernel; /* the control port of the kernel that sent it, or null */
   unsigned rights;    /* in its body */
+  bool is_urgent;     /* it has a receive right, or may wait for other senders' requests */
   bool here;          /* all its memory is this task's own */
   bool told;          /* the server was sent a READY_ID message for it */
   mach_msg_header_t request[];
@@ -96,6 +103,12 @@ rights_of (const mach_msg_header_t *request)
   return count_rights (request, true);
 }
 
+static bool
+has_receive_right (const mach_msg_header_t *request)
+{
+  return count_rights (request, false) > 0;
+}
+
 /* ---- requests that wait for memory */
 
 static void
@@ -117,16 +130,26 @@ refuse (mach_msg_header_t *request, kern_return_t error)
 static kern_return_t
 error_of (const struct touch *failed)
 {
-  return failed->no_room ? KERN_RESOURCE_SHORTAGE : KERN_MEMORY_ERROR;
+  return failed->no_room       ? KERN_RESOURCE_SHORTAGE
+         : failed->called_back ? HURD_EUSERS
+                               : KERN_MEMORY_ERROR;
+}
+
+/* Returns whether REQUEST asks a pager if the pages before it have arrived.  */
+static bool
+is_question (const mach_msg_header_t *request)
+{
+  return request->msgh_id == PAGES_ARE_FOR_MANY && request->msgh_size == sizeof *request;
 }
 
 static bool
 is_for_pager (const mach_msg_header_t *request)
 {
-  return request->msgh_id >= PAGER_FIRST && request->msgh_id <= PAGER_LAST;
+  return (request->msgh_id >= ID_MEMORY_OBJECT_FIRST && request->msgh_id <= ID_MEMORY_OBJECT_LAST)
+         || is_farewell (request) || is_question (request);
 }
 
-/* Returns the control port that comes first in the requests of memory_object.defs, or null.  */
+/* Returns the control port that comes first in a request for a pager, or null.  */
 static mach_port_t
 kernel_of (const mach_msg_header_t *request)
 {
@@ -139,15 +162,19 @@ kernel_of (const mach_msg_header_t *request)
   return *(const mach_port_t *)(const void *)(type + 1);
 }
 
-/* Returns whether an earlier request of KERNEL to PORT waits; with OWN: one before OWN. The lock is
+/* Returns whether REQUEST to PORT must wait behind a request in the list EARLIER.  The lock is
    held.  */
 static bool
-waits_before (const struct waiting *own, mach_port_t port, mach_port_t kernel)
+must_follow (const mach_msg_header_t *request, mach_port_t port, const struct waiting *earlier)
 {
-  if (!MACH_PORT_VALID (kernel))
+  mach_port_t kernel = kernel_of (request);
+  bool follows_all = is_question (request);
+
+  if (!MACH_PORT_VALID (kernel) && !follows_all)
     return false;
-  for (const struct waiting *each = own ? own->next : posix_watch.requests; each; each = each->next)
-    if (each->port == port && each->kernel == kernel)
+  for (const struct waiting *each = earlier; each; each = each->next)
+    if (each->port == port
+        && (follows_all ? MACH_PORT_VALID (each->kernel) : each->kernel == kernel))
       return true;
   return false;
 }
@@ -156,7 +183,7 @@ waits_before (const struct waiting *own, mach_port_t port, mach_port_t kernel)
 static bool
 is_ready (const struct waiting *own)
 {
-  return own->here && !waits_before (own, own->port, own->kernel);
+  return own->here && !must_follow (own->request, own->port, own->next);
 }
 
 /* Adds a reference to our send right to PORT.  A server that holds PORT may count the rights that
@@ -179,7 +206,8 @@ copy (const mach_msg_header_t *request, mach_port_t port)
     return NULL;
   *own = (struct waiting){ .port = port,
                            .kernel = kernel_of (request),
-                           .rights = rights_of (request) };
+                           .rights = rights_of (request),
+                           .is_urgent = has_receive_right (request) || is_question (request) };
   memcpy (own->request, request, request->msgh_size);
   if (refer_to (port))
     return own;
@@ -276,28 +304,34 @@ give_up_oldest (bool spares_kernels)
     posix_touch_call_back (oldest);
 }
 
-/* Gives up an old request if the waiting ones have too much memory, or too many rights.  The lock
-   is held.  */
+/* Gives up an old request if the waiting ones have too much memory or too many rights, or if one
+   of them is urgent.  The lock is held.  */
 static void
 limit_waiting (void)
 {
   vm_size_t bytes = 0;
-  bool has_old = false;
+  bool has_old = false, has_urgent = false;
 
   for (const struct touch *each = posix_watch.touches; each; each = each->next)
     {
       if (each->may_wait && each->called_back)
         return; /* one is on its way out */
-      has_old |= each->may_wait && !each->is_anonymous && each->ticks > SHORTAGE_TICKS;
+      has_old |= each->may_wait && !each->is_anonymous && each->ticks > HURRIED_TICKS;
     }
   for (const struct waiting *each = posix_watch.requests; each; each = each->next)
-    bytes += is_ready (each) ? 0 : bytes_of (each->request) + round_page (each->request->msgh_size);
+    if (!is_ready (each))
+      {
+        bytes += bytes_of (each->request) + round_page (each->request->msgh_size);
+        has_urgent |= each->is_urgent;
+      }
   if (bytes > 2 * (vm_size_t)REQUEST_BYTES_MAX || posix_watch.rights > WAITING_RIGHTS_MANY)
     give_up_oldest (false);
   /* With few free pages, a true kernel's message can wait for one.  It must not be lost.  */
   else if ((bytes > SHORTAGE_BYTES_MAX || has_old)
            && !posix_touch_is_available (SHORTAGE_PERCENT, 0))
     give_up_oldest (bytes <= SHORTAGE_BYTES_MAX || !posix_touch_is_free (KEPT_PERCENT));
+  else if (has_old && has_urgent)
+    give_up_oldest (true);
 }
 
 /* Tells servers, also again, and refuses the requests to ports that have died.  The watch calls
@@ -380,7 +414,7 @@ hand_over (const mach_msg_header_t *request, mach_port_t port)
     return false;
   pthread_mutex_lock (&posix_watch.lock);
   if (posix_watch.threads >= WAITING_MAX)
-    give_up_oldest (false);
+    give_up_oldest (true);
   else
     limit_waiting ();
   started = posix_watch.threads < 2 * WAITING_MAX
@@ -460,7 +494,7 @@ is_out_of_turn (const mach_msg_header_t *request)
   if (!posix_watch.requests)
     return false;
   pthread_mutex_lock (&posix_watch.lock);
-  waits = waits_before (NULL, request->msgh_local_port, kernel_of (request));
+  waits = must_follow (request, request->msgh_local_port, posix_watch.requests);
   pthread_mutex_unlock (&posix_watch.lock);
   return waits;
 }
@@ -471,7 +505,7 @@ may_have_to_wait (const mach_msg_header_t *request)
   const char *at = posix_touch_body (request);
   struct memory memory;
 
-  return request->msgh_bits & MACH_MSGH_BITS_COMPLEX
+  return (request->msgh_bits & MACH_MSGH_BITS_COMPLEX || is_question (request))
          && (is_out_of_turn (request) || posix_touch_next (request, &at, &memory));
 }
 
@@ -505,16 +539,15 @@ fetch_request (mach_msg_header_t *request, mach_port_t port)
         }
     }
   /* The server takes a request for each one that it leaves here, so their number stays small.  */
-  if (count_rights (request, false) == 0
-      && (hand_over (request, port)
-          || (is_for_pager (request) && rights_of (request) <= KERNEL_RIGHTS_MAX
-              && keep_here (request, port))))
+  bool may_be_kernels = is_for_pager (request) && rights_of (request) <= KERNEL_RIGHTS_MAX;
+  bool may_wait = may_be_kernels || !has_receive_right (request);
+  if (may_wait && (hand_over (request, port) || (may_be_kernels && keep_here (request, port))))
     return take_ready (request, port, room);
   /* All threads are taken, perhaps by good requests that wait for the processor.  */
   touch = (struct touch){ .request = request };
   if (!waits && posix_touch_run (&touch))
     return true;
-  refuse (request, KERN_RESOURCE_SHORTAGE);
+  refuse (request, may_wait && !waits ? error_of (&touch) : KERN_RESOURCE_SHORTAGE);
   return false;
 }
 

@@ -14,7 +14,7 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include "check.h"
-#include "silent.h"
+#include "false_kernel.h"
 
 enum { PAGE = 4096, READ_WRITE = PROT_READ | PROT_WRITE, ARRIVAL_US = 200000 };
 
@@ -203,51 +203,6 @@ test_confirmed_times (void)
     }
   check (!error && unseen == 0, "each change of a kept program gives it another change time",
          "%d do not", unseen);
-}
-
-struct item
-{
-  mach_msg_type_t type;
-  uint64_t value;
-};
-
-static struct item
-item (unsigned name, uint64_t value)
-{
-  return (struct item){ { .msgt_name = name,
-                          .msgt_size = name == MACH_MSG_TYPE_INTEGER_32 ? 32 : 64,
-                          .msgt_number = 1,
-                          .msgt_inline = TRUE },
-                        value };
-}
-
-/* Poses as a kernel that gets the first page of OBJECT with ACCESS.  Returns its control port.  */
-static mach_port_t
-take_first_page (mach_port_t object, vm_prot_t access)
-{
-  enum { INIT = 2200, DATA_REQUEST = 2203 };
-  mach_port_t control = silent_port ();
-  struct message answer;
-  struct
-  {
-    mach_msg_header_t head;
-    struct item items[4];
-  } request = {};
-
-  request.head.msgh_bits = MACH_MSGH_BITS_COMPLEX | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, 0);
-  request.head.msgh_remote_port = object;
-  request.head.msgh_id = INIT;
-  request.items[0] = item (MACH_MSG_TYPE_COPY_SEND, control);
-  request.items[1] = item (MACH_MSG_TYPE_COPY_SEND, silent_port ());
-  request.items[2] = item (MACH_MSG_TYPE_INTEGER_64, PAGE);
-  mach_msg (&request.head, MACH_SEND_MSG, sizeof request - sizeof (struct item), 0, 0, 0, 0);
-  receive (control, &answer, SILENT_LIMIT_MS);
-  request.head.msgh_id = DATA_REQUEST;
-  request.items[1] = item (MACH_MSG_TYPE_INTEGER_64, 0);
-  request.items[3] = item (MACH_MSG_TYPE_INTEGER_32, access);
-  mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, 0, 0, 0);
-  receive (control, &answer, SILENT_LIMIT_MS);
-  return control;
 }
 
 static void

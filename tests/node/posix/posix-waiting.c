@@ -67,7 +67,7 @@ test_own_pager (void)
   struct message answer;
 
   ask (reply, pager, MACH_MSG_TYPE_MOVE_RECEIVE, page, vm_page_size);
-  check (receive (reply, &answer, ANSWER_MS), "a request does not wait with a receive right",
+  check (receive (reply, &answer, ANSWER_MS), "no request keeps waiting with a receive right",
          "no answer");
 }
 

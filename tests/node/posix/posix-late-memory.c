@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* A server puts a request aside if its memory comes late.  No data gets lost by that.  */
+#define _GNU_SOURCE
+#include <errno.h>
+#include <fcntl.h>
+#include <hurd/io.h>
+#include <string.h>
+#include <sys/mman.h>
+#include "core/pages/many.h"
+#include "mach/farewell.h"
+#include "../write_request.h"
+#include "check.h"
+#include "false_kernel.h"
+
+enum { PAGE = 4096, PUT_ASIDE_MS = 200, ANSWER_MS = 10000 };
+
+static int
+new_file (off_t bytes)
+{
+  int fd = open ("/tmp", O_TMPFILE | O_RDWR, 0600);
+
+  ftruncate (fd, bytes);
+  return fd;
+}
+
+/* After one slow request, the server puts all requests with memory aside for a while.  */
+static void
+test_end_of_mapping (void)
+{
+  enum { ROUNDS = 10, BYTES = 20 * PAGE };
+  static char wanted[BYTES], got[BYTES];
+  mach_port_t reply = silent_port (), control;
+  int target = new_file (0), kept = 0;
+  struct message answer;
+
+  memset (wanted, 'x', BYTES);
+  ask_write (getdport (target), map_silent (silent_port (), &control), PAGE, reply);
+  bool waits = !receive (reply, &answer, PUT_ASIDE_MS);
+  for (int round = 0; round < ROUNDS; round++)
+    {
+      int fd = new_file (BYTES);
+
+      munmap (memcpy (mmap (NULL, BYTES, PROT_WRITE, MAP_SHARED, fd, 0), wanted, BYTES), BYTES);
+      kept += pread (fd, got, BYTES, 0) == BYTES && memcmp (got, wanted, BYTES) == 0;
+      close (fd);
+    }
+  check (waits && kept == ROUNDS, "munmap keeps the changes beside a slow write", "%d of %d times",
+         kept, ROUNDS);
+  supply_zeroes (control);
+}
+
+/* ---- A kernel's page comes late, and another message follows it.  */
+
+struct late_return
+{
+  int fd;
+  mach_port_t object, control; /* of the file, and of the false kernel */
+  mach_port_t page_control;    /* supplies the returned page */
+};
+
+/* Sends the first COUNT of ITEMS to OBJECT.  The first item is a right.  */
+static void
+tell (mach_port_t object, mach_msg_id_t id, mach_port_t reply, const struct item *items, int count)
+{
+  struct
+  {
+    mach_msg_header_t head;
+    struct item items[5];
+  } message = { { .msgh_bits = (count > 0 ? MACH_MSGH_BITS_COMPLEX : 0)
+                               | MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND,
+                                                 reply ? MACH_MSG_TYPE_MAKE_SEND_ONCE : 0),
+                  .msgh_remote_port = object,
+                  .msgh_local_port = reply,
+                  .msgh_id = id } };
+
+  for (int i = 0; i < count; i++)
+    message.items[i] = items[i];
+  mach_msg (&message.head, MACH_SEND_MSG, sizeof message.head + count * sizeof *items, 0, 0, 0, 0);
+}
+
+/* A false kernel returns zeroes for a page that begins with 'f'.  They have a silent pager.  */
+static struct late_return
+return_late (void)
+{
+  struct late_return late = { .fd = new_file (PAGE) };
+
+  pwrite (late.fd, "f", 1, 0);
+  io_map (getdport (late.fd), &late.object, &late.object);
+  late.control = take_first_page (late.object, VM_PROT_DEFAULT);
+  struct item items[] = {
+    item (MACH_MSG_TYPE_COPY_SEND, late.control),
+    item (MACH_MSG_TYPE_INTEGER_64, 0),
+    { { .msgt_name = MACH_MSG_TYPE_BYTE, .msgt_size = 8, .msgt_number = PAGE, .msgt_longform = 1 },
+      (uintptr_t)map_silent (silent_port (), &late.page_control) },
+    item (MACH_MSG_TYPE_BOOLEAN, TRUE),  /* dirty */
+    item (MACH_MSG_TYPE_BOOLEAN, FALSE), /* the kernel keeps no copy */
+  };
+  tell (late.object, ID_MEMORY_OBJECT_DATA_RETURN, MACH_PORT_NULL, items, 5);
+  return late;
+}
+
+/* Sends the message ID behind a late page.  It has COUNT rights: the kernel's control port, and
+   another port.  */
+static void
+test_follower (mach_msg_id_t id, int count, mach_msg_type_name_t disposition, const char *name)
+{
+  struct late_return late = return_late ();
+  struct item rights[] = { item (disposition, late.control), item (disposition, silent_port ()) };
+  mach_port_t reply = silent_port ();
+  struct message answer;
+  char byte = 'f';
+
+  tell (late.object, id, reply, rights, count);
+  bool waits = !receive (reply, &answer, PUT_ASIDE_MS);
+  supply_zeroes (late.page_control);
+  bool is_answered = waits && receive (reply, &answer, ANSWER_MS)
+                     && ((mig_reply_header_t *)&answer)->RetCode == KERN_SUCCESS;
+  check (is_answered && pread (late.fd, &byte, 1, 0) == 1 && byte == 0, name,
+         "waits %d, is answered %d, byte %d", waits, is_answered, byte);
+}
+
+/* The same, but the page never comes.  */
+static void
+test_patience (mach_msg_id_t id, int count, mach_msg_type_name_t disposition, const char *name)
+{
+  struct late_return late = return_late ();
+  struct item rights[] = { item (disposition, late.control), item (disposition, silent_port ()) };
+  mach_port_t reply = silent_port ();
+  struct message answer;
+
+  tell (late.object, id, reply, rights, count);
+  check (receive (reply, &answer, ANSWER_MS), name, "no answer");
+}
+
+/* ---- More writes wait for their memory than the server has threads.  */
+
+enum { WRITE_BYTES = 2 * PAGE };
+
+struct slow_write
+{
+  int fd;
+  char *buffer;
+  mach_port_t control; /* supplies the second page */
+  int error;
+};
+
+/* Only the second page of the buffer is silent, because write itself touches the first.  */
+static void
+map_buffer (struct slow_write *own)
+{
+  mach_port_t pager = silent_port ();
+  vm_address_t second;
+
+  map_shared (pager, MEMORY_OBJECT_COPY_DELAY, &own->control);
+  own->buffer = mmap (NULL, WRITE_BYTES, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  second = (vm_address_t)own->buffer + PAGE;
+  vm_deallocate (mach_task_self (), second, PAGE);
+  vm_map (mach_task_self (), &second, PAGE, 0, FALSE, pager, 0, TRUE, VM_PROT_READ, VM_PROT_ALL,
+          VM_INHERIT_COPY);
+}
+
+static void *
+write_buffer (void *argument)
+{
+  struct slow_write *own = argument;
+
+  own->error = write (own->fd, own->buffer, WRITE_BYTES) == WRITE_BYTES ? 0 : errno;
+  return NULL;
+}
+
+static void
+test_many_writes (void)
+{
+  enum { WRITES = 150 };
+  static struct slow_write writes[WRITES];
+  pthread_t threads[WRITES];
+  int fd = new_file (0), failed = 0, error = 0;
+
+  for (int i = 0; i < WRITES; i++)
+    {
+      writes[i].fd = fd;
+      map_buffer (&writes[i]);
+    }
+  for (int i = 0; i < WRITES; i++)
+    pthread_create (&threads[i], NULL, write_buffer, &writes[i]);
+  sleep (1);
+  for (int i = 0; i < WRITES; i++)
+    supply_zeroes (writes[i].control);
+  for (int i = 0; i < WRITES; i++)
+    {
+      pthread_join (threads[i], NULL);
+      failed += writes[i].error != 0;
+      error = writes[i].error ?: error;
+    }
+  check (failed == 0 && lseek (fd, 0, SEEK_END) == WRITES * WRITE_BYTES,
+         "each of many writes from slow memory happens once", "%d failed, errno %d", failed, error);
+}
+
+int
+main (void)
+{
+  test_end_of_mapping ();
+  test_follower (ID_MEMORY_OBJECT_TERMINATE, 2, MACH_MSG_TYPE_MOVE_RECEIVE,
+                 "a kernel's end waits for its returned page");
+  test_follower (FAREWELL_ID, 1, MACH_MSG_TYPE_COPY_SEND, "so does netmsg's farewell");
+  test_follower (PAGES_ARE_FOR_MANY, 0, 0, "so does the question whether the pages have arrived");
+  test_patience (ID_MEMORY_OBJECT_TERMINATE, 2, MACH_MSG_TYPE_MOVE_RECEIVE,
+                 "receive rights do not wait for ever behind a silent page");
+  test_patience (PAGES_ARE_FOR_MANY, 0, 0, "nor does that question");
+  test_many_writes ();
+  return check_result ("posix-late-memory");
+}
