@@ -190,7 +190,7 @@ map_by_reading (unsigned long address, size_t size, int prot, int flags, int fd,
       if (got < 0)
         {
           sys_munmap ((void *)at, size);
-          return got;
+          return got == -EISDIR ? -ENODEV : got;
         }
       if (got == 0)
         break;

@@ -361,6 +361,10 @@ test_refusals (void)
   ends[0] = open ("/dev/urandom", O_RDONLY);
   check (mmap (NULL, PAGE, PROT_READ, MAP_SHARED, ends[0], 0) == MAP_FAILED && errno == ENODEV,
          "a-shared-mapping-is-no-copy", "errno %d", errno);
+  int directory = open ("/", O_RDONLY);
+  check (mmap (NULL, PAGE, PROT_READ, MAP_PRIVATE, directory, 0) == MAP_FAILED && errno == ENODEV,
+         "a directory cannot be mapped, not even privately", "errno %d", errno);
+  close (directory);
   close (ends[0]);
   check (mlock (pages, 3 * PAGE) == 0, "mlock", "errno %d", errno);
   munmap ((char *)pages + PAGE, PAGE);
