@@ -4,7 +4,7 @@
 . "$(dirname "$0")/../../testbed/scenario.sh"
 boot 2 --join
 
-counted_kib() { on 2 'netmsg status' | grep '^cache' | grep -oE '[0-9]+ KiB' | awk '{ sum += $1 } END { print sum + 0 }'; }
+counted_kib() { on 2 'netmsg status' | grep '^cache' | grep -oE '[0-9]+ KiB' | awk '{ sum += $1 } END { print sum }'; }
 resident_kib() { on 2 'ps' | awk '/node2 +netms[g] -s/ { print $5 }'; }
 # Runs COMMAND on node 2, while a program leaves less than a third of the memory. Prints 0 if that program has lived.
 while_short() # COMMAND

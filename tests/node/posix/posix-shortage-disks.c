@@ -20,6 +20,27 @@ open_nameless (const char *directory)
   return open (directory, O_RDWR | O_TMPFILE, 0600);
 }
 
+/* Starts the disks 1 to COUNT in the new DIRECTORY.  Returns whether all of them run.  */
+static bool
+start_disks (const char *directory, int count)
+{
+  char command[200];
+
+  sprintf (command,
+           "mkdir %s && cd %s && for i in $(seq %d); do settrans -ac $i /hurd/tmpfs || exit; done",
+           directory, directory, count);
+  return system (command) == 0;
+}
+
+static void
+end_disks (const char *directory)
+{
+  char command[200];
+
+  sprintf (command, "for i in %s/*; do settrans -fg $i; done; rm -r %s", directory, directory);
+  system (command);
+}
+
 /* Wiring asks the disk for writable pages, but changes none.  So the kernel never returns them.  */
 static void
 test_reserved_pages (void)
@@ -56,7 +77,7 @@ test_promised_room (void)
   int data = open_nameless ("/tmp"), sparse[FILES];
   void *mappings[FILES];
 
-  system ("mkdir /tmp/disk; settrans -a /tmp/disk /hurd/tmpfs");
+  bool has_started = start_disks ("/tmp/promised", 1);
   for (int i = 0; i < FILES; i++)
     ftruncate (sparse[i] = open_nameless ("/tmp"), SPARSE_BYTES);
   posix_fallocate (data, 0, FILES * ROOM_BYTES);
@@ -65,15 +86,15 @@ test_promised_room (void)
       ftruncate (data, i * ROOM_BYTES);
       mappings[i] = mmap (NULL, SPARSE_BYTES, PROT_READ, MAP_SHARED, sparse[i], 0);
     }
-  int other = open_nameless ("/tmp/disk"), error = fill (other);
-  check (mappings[0] != MAP_FAILED && error == ENOSPC
+  int other = open_nameless ("/tmp/promised/1"), error = fill (other);
+  check (has_started && mappings[0] != MAP_FAILED && error == ENOSPC
              && available_percent () >= ENOUGH_PERCENT + PROMISED_PERCENT,
          "no disk takes the room that another has kept for mappings", "%p, errno %d, %u %% left",
          mappings[0], error, available_percent ());
   close (data), close (other);
   for (int i = 0; i < FILES; i++)
     munmap (mappings[i], SPARSE_BYTES), close (sparse[i]);
-  system ("settrans -fg /tmp/disk; rmdir /tmp/disk");
+  end_disks ("/tmp/promised");
 }
 
 /* Each server needs memory of its own when its files are mapped, and when their pages return.  */
@@ -82,17 +103,13 @@ test_busy_servers (void)
 {
   enum { DISKS = 45, FILES = 10 * DISKS, FILE_BYTES = 64 << 10 };
   int files[FILES], changed = 0;
-  char *mappings[FILES], text[120];
+  char *mappings[FILES], path[40];
 
-  sprintf (
-      text,
-      "for i in $(seq %d); do mkdir -p /tmp/busy/$i; settrans -a /tmp/busy/$i /hurd/tmpfs; done",
-      DISKS);
-  system (text);
+  bool have_started = start_disks ("/tmp/busy", DISKS);
   for (int i = 0; i < FILES; i++)
     {
-      sprintf (text, "/tmp/busy/%d", 1 + i % DISKS);
-      posix_fallocate (files[i] = open_nameless (text), 0, FILE_BYTES);
+      sprintf (path, "/tmp/busy/%d", 1 + i % DISKS);
+      posix_fallocate (files[i] = open_nameless (path), 0, FILE_BYTES);
     }
   int root = fill_root_disk ();
   for (int i = 0; i < FILES; i++)
@@ -103,11 +120,11 @@ test_busy_servers (void)
     }
   for (int i = 0; i < FILES; i++)
     munmap (mappings[i], FILE_BYTES), fsync (files[i]), close (files[i]);
-  check (changed == FILES && available_percent () >= ENOUGH_PERCENT,
+  check (have_started && changed == FILES && available_percent () >= ENOUGH_PERCENT,
          "a full disk leaves memory for the work of many other servers", "%d files, %u %% left",
          changed, available_percent ());
   close (root);
-  system ("for i in /tmp/busy/*; do settrans -fg $i; done; rm -r /tmp/busy");
+  end_disks ("/tmp/busy");
 }
 
 /* Two files on DISK grow in turns, and the longer one is removed.  Its pages then lie idle between
@@ -135,20 +152,16 @@ leave_idle_pages (int disk)
 static void
 test_idle_pages (void)
 {
-  char command[100];
+  bool have_started = start_disks ("/tmp/idle", IDLE_DISKS);
   int error = 0;
 
-  sprintf (command,
-           "mkdir /tmp/idle; for i in $(seq %d); do settrans -ac /tmp/idle/$i /hurd/tmpfs; done",
-           IDLE_DISKS);
-  system (command);
   for (int disk = 1; disk <= IDLE_DISKS && error == 0 && available_percent () >= ENOUGH_PERCENT;
        disk++)
     error = leave_idle_pages (disk);
-  check (error == ENOSPC && available_percent () >= ENOUGH_PERCENT,
+  check (have_started && error == ENOSPC && available_percent () >= ENOUGH_PERCENT,
          "the idle pages of many disks count together", "errno %d, %u %% left", error,
          available_percent ());
-  system ("for i in /tmp/idle/*; do settrans -fg $i; done; rm -r /tmp/idle");
+  end_disks ("/tmp/idle");
 }
 
 /* The disks start while memory is free.  CHANGE gets each as $i, after the root disk is full.  */
@@ -157,11 +170,7 @@ test_empty_disks (const char *change, const char *name)
 {
   char command[300];
 
-  sprintf (command,
-           "mkdir /tmp/empty; for i in $(seq %d); do"
-           " settrans -ac /tmp/empty/$i /hurd/tmpfs || exit; done",
-           EMPTY_DISKS);
-  bool have_started = system (command) == 0;
+  bool have_started = start_disks ("/tmp/empty", EMPTY_DISKS);
   int disk = fill_root_disk ();
   sprintf (command,
            "for i in /tmp/empty/*; do %s; done 2>&1 | grep 'No space left' >/dev/null"
@@ -171,7 +180,7 @@ test_empty_disks (const char *change, const char *name)
   check (have_filled && available_percent () >= ENOUGH_PERCENT, name, "filled %d, %u %% left",
          have_filled, available_percent ());
   close (disk);
-  system ("for i in /tmp/empty/*; do settrans -fg $i; done; rm -r /tmp/empty");
+  end_disks ("/tmp/empty");
 }
 
 /* Runs SCRIPT in an empty disk, from which the program `sleep' of 60 MiB runs.  A write to that
