@@ -296,15 +296,9 @@ give_root (struct node *node, const struct rights_action *action, uint64_t now)
   struct wire_right right = { .reference = name == MK_NULL ? WIRE_NULL : WIRE_LOCAL,
                               .disposition = WIRE_SEND,
                               .name = name };
-  struct proxy *proxy = node_proxy_named (node, name);
-  if (proxy != NULL)
-    {
-      right.reference = WIRE_PROXY;
-      right.proxy = proxy->number;
-    }
   enum dr_status status = rights_give_root (node->engine, now, action->session, action->request,
                                             &right, name == MK_NULL ? 1 : 0);
-  if (name != MK_NULL && (status != DR_OK || proxy != NULL))
+  if (name != MK_NULL && status != DR_OK)
     mk_deallocate (node->task, name);
 }
 
