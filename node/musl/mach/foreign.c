@@ -21,8 +21,8 @@
    A waiting request keeps memory that init cannot free.  In a shortage only few may wait, and not
    for long: one page of a request can keep a large memory object.  A receive right may be that of
    the request's own pager, and its queue has no limit.  So only a kernel's message waits with one,
-   and not for long either.  A request that is given up is not carried out, and its sender may ask
-   again.  */
+   and slow pagers are given up meanwhile.  A request that is given up is not carried out, and its
+   sender may ask again.  */
 #include "core/pages/many.h"
 #include "mach/farewell.h"
 #include "mach/kernel_object.h"
@@ -162,8 +162,8 @@ kernel_of (const mach_msg_header_t *request)
   return *(const mach_port_t *)(const void *)(type + 1);
 }
 
-/* Returns whether REQUEST to PORT must wait behind a request in the list EARLIER.  The lock is
-   held.  */
+/* Returns whether REQUEST to PORT must wait behind a request in the list EARLIER.  A question also
+   waits behind questions, which keeps this search short.  The lock is held.  */
 static bool
 must_follow (const mach_msg_header_t *request, mach_port_t port, const struct waiting *earlier)
 {
@@ -173,8 +173,7 @@ must_follow (const mach_msg_header_t *request, mach_port_t port, const struct wa
   if (!MACH_PORT_VALID (kernel) && !follows_all)
     return false;
   for (const struct waiting *each = earlier; each; each = each->next)
-    if (each->port == port
-        && (follows_all ? MACH_PORT_VALID (each->kernel) : each->kernel == kernel))
+    if (each->port == port && (follows_all ? is_for_pager (each->request) : each->kernel == kernel))
       return true;
   return false;
 }
@@ -265,18 +264,17 @@ tell_server (struct waiting *own)
   return result == MACH_MSG_SUCCESS;
 }
 
-/* Tells the server of the next request of KERNEL to PORT, if it can take that one.  The lock is
-   held.  If the queue is full, the watch tries again.  */
+/* Tells the server of the next request to PORT that it can take.  The lock is held.  If the queue
+   is full, the watch tries again.  */
 static void
-tell_next (mach_port_t port, mach_port_t kernel)
+tell_next (mach_port_t port)
 {
   struct waiting *next = NULL;
 
-  for (struct waiting *each = posix_watch.requests; each && MACH_PORT_VALID (kernel);
-       each = each->next)
-    if (each->port == port && each->kernel == kernel)
+  for (struct waiting *each = posix_watch.requests; each; each = each->next)
+    if (each->port == port && !each->told && is_ready (each))
       next = each;
-  if (next && next->here && !next->told)
+  if (next)
     next->told = tell_server (next);
 }
 
@@ -392,7 +390,7 @@ wait_for_memory (void *argument)
   if (!good)
     {
       forget (own);
-      tell_next (own->port, own->kernel);
+      tell_next (own->port);
     }
   pthread_mutex_unlock (&posix_watch.lock);
   /* A good request can be gone by now.  */
@@ -414,7 +412,7 @@ hand_over (const mach_msg_header_t *request, mach_port_t port)
     return false;
   pthread_mutex_lock (&posix_watch.lock);
   if (posix_watch.threads >= WAITING_MAX)
-    give_up_oldest (true);
+    give_up_oldest (!posix_touch_is_free (KEPT_PERCENT));
   else
     limit_waiting ();
   started = posix_watch.threads < 2 * WAITING_MAX
@@ -445,7 +443,7 @@ take_ready (mach_msg_header_t *request, mach_port_t port, mach_msg_size_t room)
   if (found)
     {
       forget (found);
-      tell_next (port, found->kernel);
+      tell_next (port);
     }
   pthread_mutex_unlock (&posix_watch.lock);
   if (!found)

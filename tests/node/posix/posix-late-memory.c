@@ -78,6 +78,21 @@ tell (mach_port_t object, mach_msg_id_t id, mach_port_t reply, const struct item
   mach_msg (&message.head, MACH_SEND_MSG, sizeof message.head + count * sizeof *items, 0, 0, 0, 0);
 }
 
+static void
+return_page (mach_port_t object, mach_port_t control, const char *page, mach_port_t reply)
+{
+  struct item items[] = {
+    item (MACH_MSG_TYPE_COPY_SEND, control),
+    item (MACH_MSG_TYPE_INTEGER_64, 0),
+    { { .msgt_name = MACH_MSG_TYPE_BYTE, .msgt_size = 8, .msgt_number = PAGE, .msgt_longform = 1 },
+      (uintptr_t)page },
+    item (MACH_MSG_TYPE_BOOLEAN, TRUE),  /* dirty */
+    item (MACH_MSG_TYPE_BOOLEAN, FALSE), /* the kernel keeps no copy */
+  };
+
+  tell (object, ID_MEMORY_OBJECT_DATA_RETURN, reply, items, sizeof items / sizeof *items);
+}
+
 /* A false kernel returns zeroes for a page that begins with 'f'.  They have a silent pager.  */
 static struct late_return
 return_late (void)
@@ -87,15 +102,8 @@ return_late (void)
   pwrite (late.fd, "f", 1, 0);
   io_map (getdport (late.fd), &late.object, &late.object);
   late.control = take_first_page (late.object, VM_PROT_DEFAULT);
-  struct item items[] = {
-    item (MACH_MSG_TYPE_COPY_SEND, late.control),
-    item (MACH_MSG_TYPE_INTEGER_64, 0),
-    { { .msgt_name = MACH_MSG_TYPE_BYTE, .msgt_size = 8, .msgt_number = PAGE, .msgt_longform = 1 },
-      (uintptr_t)map_silent (silent_port (), &late.page_control) },
-    item (MACH_MSG_TYPE_BOOLEAN, TRUE),  /* dirty */
-    item (MACH_MSG_TYPE_BOOLEAN, FALSE), /* the kernel keeps no copy */
-  };
-  tell (late.object, ID_MEMORY_OBJECT_DATA_RETURN, MACH_PORT_NULL, items, 5);
+  return_page (late.object, late.control, map_silent (silent_port (), &late.page_control),
+               MACH_PORT_NULL);
   return late;
 }
 
@@ -132,9 +140,52 @@ test_patience (mach_msg_id_t id, int count, mach_msg_type_name_t disposition, co
   check (receive (reply, &answer, ANSWER_MS), name, "no answer");
 }
 
-/* ---- More writes wait for their memory than the server has threads.  */
+/* ---- More requests wait for their memory than the server has threads.  */
 
-enum { WRITE_BYTES = 2 * PAGE };
+enum { REQUESTS = 150, WRITE_BYTES = 2 * PAGE };
+
+struct copy
+{
+  vm_address_t from, to;
+};
+
+static void *
+copy_page (void *argument)
+{
+  struct copy *copy = argument;
+
+  vm_copy (mach_task_self (), copy->from, PAGE, copy->to);
+  return NULL;
+}
+
+/* vm_copy keeps its source busy while it waits for its target.  That page is anonymous, as a true
+   kernel's is.  */
+static void
+test_busy_page (void)
+{
+  mach_port_t pager = silent_port (), reply = silent_port (), kernel = silent_port ();
+  char *page = mmap (NULL, PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  struct copy copy = { .from = (vm_address_t)memset (page, 1, PAGE) };
+  mach_port_t file = getdport (new_file (0)), control;
+  struct message message;
+  pthread_t thread;
+
+  vm_map (mach_task_self (), &copy.to, PAGE, 0, TRUE, pager, 0, FALSE, VM_PROT_DEFAULT,
+          VM_PROT_DEFAULT, VM_INHERIT_NONE);
+  receive (pager, &message, ANSWER_MS);
+  control = message.right.name;
+  memory_object_ready (control, FALSE, MEMORY_OBJECT_COPY_DELAY);
+  pthread_create (&thread, NULL, copy_page, &copy);
+  receive (pager, &message, ANSWER_MS);
+  return_page (file, kernel, page, reply);
+  bool waits = !receive (reply, &message, PUT_ASIDE_MS);
+  for (int i = 1; i < REQUESTS; i++)
+    return_page (file, kernel, page, MACH_PORT_NULL);
+  check (waits && receive (reply, &message, ANSWER_MS),
+         "a false kernel's busy pages do not keep the server's threads", "waits %d", waits);
+  supply_zeroes (control);
+  pthread_join (thread, NULL);
+}
 
 struct slow_write
 {
@@ -171,28 +222,27 @@ write_buffer (void *argument)
 static void
 test_many_writes (void)
 {
-  enum { WRITES = 150 };
-  static struct slow_write writes[WRITES];
-  pthread_t threads[WRITES];
+  static struct slow_write writes[REQUESTS];
+  pthread_t threads[REQUESTS];
   int fd = new_file (0), failed = 0, error = 0;
 
-  for (int i = 0; i < WRITES; i++)
+  for (int i = 0; i < REQUESTS; i++)
     {
       writes[i].fd = fd;
       map_buffer (&writes[i]);
     }
-  for (int i = 0; i < WRITES; i++)
+  for (int i = 0; i < REQUESTS; i++)
     pthread_create (&threads[i], NULL, write_buffer, &writes[i]);
   sleep (1);
-  for (int i = 0; i < WRITES; i++)
+  for (int i = 0; i < REQUESTS; i++)
     supply_zeroes (writes[i].control);
-  for (int i = 0; i < WRITES; i++)
+  for (int i = 0; i < REQUESTS; i++)
     {
       pthread_join (threads[i], NULL);
       failed += writes[i].error != 0;
       error = writes[i].error ?: error;
     }
-  check (failed == 0 && lseek (fd, 0, SEEK_END) == WRITES * WRITE_BYTES,
+  check (failed == 0 && lseek (fd, 0, SEEK_END) == REQUESTS * WRITE_BYTES,
          "each of many writes from slow memory happens once", "%d failed, errno %d", failed, error);
 }
 
@@ -207,6 +257,7 @@ main (void)
   test_patience (ID_MEMORY_OBJECT_TERMINATE, 2, MACH_MSG_TYPE_MOVE_RECEIVE,
                  "receive rights do not wait for ever behind a silent page");
   test_patience (PAGES_ARE_FOR_MANY, 0, 0, "nor does that question");
+  test_busy_page ();
   test_many_writes ();
   return check_result ("posix-late-memory");
 }
