@@ -8,6 +8,7 @@
 #include <hurd_abi.h>
 #include <mach/mach_host.h>
 #include "files.h"
+#include "signals.h"
 
 enum { LOOK_MS_MAX = 1000 };
 
@@ -123,6 +124,18 @@ sleep_until (int clock, long until_ns)
   return result;
 }
 
+/* The kernel wakes the signal thread in the same tick, or later.  But a program expects the signals
+   of earlier timers before its sleep ends.  */
+static long
+sleep_behind_timers (int clock, long until_ns)
+{
+  long result = sleep_until (clock, until_ns);
+
+  if (result == 0)
+    signal_timers_await ();
+  return result;
+}
+
 long
 posix_sleep_until (long until_ns)
 {
@@ -138,10 +151,10 @@ sys_clock_nanosleep (int clock, int flags, const struct timespec *time, struct t
     return -EINVAL;
   long ns = posix_timespec_ns (time);
   if (flags & TIMER_ABSTIME)
-    return sleep_until (clock, ns);
+    return sleep_behind_timers (clock, ns);
   if (posix_plain_clock (clock) == CLOCK_REALTIME)
     clock = CLOCK_MONOTONIC;
-  long until = clock_ns (clock) + ns, result = sleep_until (clock, until);
+  long until = clock_ns (clock) + ns, result = sleep_behind_timers (clock, until);
   if (result && remaining)
     {
       long left = until - clock_ns (clock);

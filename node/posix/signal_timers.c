@@ -8,6 +8,7 @@
 #include "resources.h"
 #include "usage.h"
 #include <limits.h>
+#include <mach/thread_switch.h>
 #include <string.h>
 #include <sys/param.h>
 #include <sys/time.h>
@@ -18,6 +19,7 @@ enum {
   CLOCK_OF_USER_TIME = INT_MAX,    /* ITIMER_VIRTUAL's; programs have no number for it */
   WAIT_MS_MAX = 3600000,
   REALTIME_WAIT_MS_MAX = 1000, /* the time of day may be set meanwhile */
+  AWAIT_TICKS_MAX = 10,        /* for a signal thread that is held up, as by a silent pager */
 };
 
 struct timer
@@ -130,6 +132,12 @@ expire (struct timer *timer, long now, siginfo_t *info)
   return true;
 }
 
+static bool
+runs_on_common_clock (const struct timer *timer)
+{
+  return timer->runs_on == CLOCK_REALTIME || timer->runs_on == CLOCK_MONOTONIC;
+}
+
 /* Like timer_now_ns, but keeps the first reading of the two common clocks in READINGS.  So timers
    with the same time ring together, even if the clock ticks meanwhile.  */
 static long
@@ -137,7 +145,7 @@ shared_now_ns (const struct timer *timer, long readings[2])
 {
   long *reading = &readings[timer->runs_on == CLOCK_MONOTONIC];
 
-  if (timer->runs_on != CLOCK_REALTIME && timer->runs_on != CLOCK_MONOTONIC)
+  if (!runs_on_common_clock (timer))
     return timer_now_ns (timer);
   if (*reading == 0)
     *reading = timer_now_ns (timer);
@@ -175,6 +183,33 @@ signal_timers_ring (void)
     }
   signal_batch_end ();
   is_ringing = false;
+}
+
+/* Returns whether a timer was due at the time of READINGS, and its signal is not posted yet.  */
+static bool
+is_overdue (long readings[2])
+{
+  posix_lock (&signal_state.lock);
+  bool is_due = is_ringing;
+  for (const struct timer *timer = timers; !is_due && timer < timers + TIMERS_MAX; timer++)
+    is_due = timer->next_ns && runs_on_common_clock (timer)
+             && shared_now_ns (timer, readings) >= timer->next_ns;
+  posix_unlock (&signal_state.lock);
+  return is_due;
+}
+
+void
+signal_timers_await (void)
+{
+  long readings[2] = {};
+
+  if (!(armed || is_ringing) || signal_state.execs)
+    return;
+  for (int ticks = 0; ticks < AWAIT_TICKS_MAX && is_overdue (readings); ticks++)
+    {
+      signal_thread_wake ();
+      thread_switch (MACH_PORT_NULL, SWITCH_OPTION_DEPRESS, POSIX_TICK_NS / NS_PER_MS);
+    }
 }
 
 /* Takes signal_state.lock for a change of a timer.  A signal of its old setting must be posted

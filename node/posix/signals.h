@@ -261,6 +261,8 @@ bool signal_timers_exist (void);
 int signal_timers_wait_ms (void);
 /* Posts the signals of all timers that are due. */
 void signal_timers_ring (void);
+/* Waits a moment, until the signal thread has done that.  The caller holds no lock.  */
+void signal_timers_await (void);
 /* Notes that INFO, a timer's signal, was taken.  The caller holds signal_state.lock.  */
 void signal_timer_taken (const siginfo_t *info);
 /* Removes all timers in a fork's child, which inherits none.  */

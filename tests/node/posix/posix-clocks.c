@@ -459,6 +459,29 @@ follow (void)
   return check_result ("follow");
 }
 
+/* The timer is due a moment before the sleep ends, usually in the same tick.  */
+static void
+test_timer_before_sleep (void)
+{
+  enum { ROUNDS = 20, TIME_US = 30000 };
+  sigset_t alarms = {}, pending;
+  int in_time = 0, signal;
+
+  sigaddset (&alarms, SIGALRM);
+  sigprocmask (SIG_BLOCK, &alarms, NULL);
+  for (int i = 0; i < ROUNDS; i++)
+    {
+      ualarm (TIME_US, 0);
+      usleep (TIME_US);
+      sigpending (&pending);
+      in_time += sigismember (&pending, SIGALRM);
+      sigwait (&alarms, &signal);
+    }
+  sigprocmask (SIG_UNBLOCK, &alarms, NULL);
+  check (in_time == ROUNDS, "a timer rings before a later sleep ends", "%d of %d times", in_time,
+         ROUNDS);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -473,6 +496,7 @@ main (int argc, char **argv)
                                          : read_fine_clock (strcmp (argv[2], "page") == 0);
   if (argc > 1)
     return strcmp (argv[1], "take") == 0 ? take_timers () : answer_times ();
+  test_timer_before_sleep ();
   alarm (120);
   sem_init (&semaphore, 0, 0);
   pthread_mutex_lock (&taken);
