@@ -133,12 +133,27 @@ process_end_as_lost (void)
     task_terminate (posix_process.vforked);
 }
 
+/* A thread of a suspended task runs on until it next waits, if task_suspend still awaits another
+   thread.  Its next wait must not be inside task_terminate.  Nobody could resume or end it
+   there.  */
+static void
+heed_suspension (void)
+{
+  struct task_basic_info info;
+  mach_msg_type_number_t count = TASK_BASIC_INFO_COUNT;
+
+  while (task_info (mach_task_self (), TASK_BASIC_INFO, (task_info_t)&info, &count) == KERN_SUCCESS
+         && info.suspend_count > 0)
+    thread_switch (MACH_PORT_NULL, SWITCH_WAIT, POSIX_TICK_NS / NS_PER_MS);
+}
+
 /* Each thread must run in order to end.  The kernel no longer lists the last one, so init could not
    give it a turn.  */
 void
 process_end_task (void)
 {
   task_priority (mach_task_self (), USUAL_PRIORITY, TRUE);
+  heed_suspension ();
   for (;;)
     task_terminate (mach_task_self ());
 }

@@ -147,6 +147,37 @@ test_stop (void)
   check (status_in_time (stopped) == 0, "... and continues", "it does not");
 }
 
+/* The process server suspends a program that ends by a signal, and the kernel waits for the main
+   thread.  The signal thread runs on meanwhile.  If it ended its own task, it would stop
+   halfway.  */
+static void
+test_end_while_suspended (void)
+{
+  enum { ROUNDS = 5 };
+  int ended = 0;
+
+  for (bool has_ended = true; has_ended && ended < ROUNDS; ended += has_ended)
+    {
+      mach_port_t pager = silent_port (), control;
+      char *page = map_silent (pager, &control);
+      struct message request;
+      pid_t pid = fork ();
+
+      if (pid == 0)
+        {
+          wire_page (page);
+          _exit (pause ());
+        }
+      receive (pager, &request, SILENT_LIMIT_MS);
+      kill (pid, SIGTERM);
+      usleep (SHORT_LIMIT_MS * 1000);
+      supply_zeroes (control);
+      has_ended = status_in_time (pid) == SIGTERM;
+    }
+  check (ended == ROUNDS, "a signal ends a program whose main thread stops late", "%d times",
+         ended);
+}
+
 static unsigned slow_answer_us = 30000;
 
 /* Answers each io_select to PORT with "readable", as late as a server on another machine.  */
@@ -556,6 +587,7 @@ main (int argc, char **argv)
   test_poll_of_busy_servers ();
   test_full_queue ();
   test_stop ();
+  test_end_while_suspended ();
   test_kill ();
   test_kill_without_threads ();
   return check_result ("posix-silent");
