@@ -360,14 +360,23 @@ posix_requests_serve (void)
     }
 }
 
+/* Under rpctrace the kernel tells nothing about memory, not even about this stack.  */
+static bool
+is_traced (void)
+{
+  char on_stack = 0;
+
+  return !posix_is_anonymous (&on_stack, sizeof on_stack);
+}
+
 /* Returns false only if a program is known to be a pager of REQUEST's memory.  */
 static bool
 is_anonymous (const mach_msg_header_t *request)
 {
-  struct memory memory = {};
+  struct memory memory;
 
-  if (!posix_is_anonymous (&memory, sizeof memory))
-    return true; /* the kernel tells nothing, not even about this stack, as under rpctrace */
+  if (is_traced ())
+    return true;
   for (const char *at = posix_touch_body (request); posix_touch_next (request, &at, &memory);)
     if (!posix_is_anonymous (memory.address, memory.bytes))
       return false;
@@ -411,8 +420,9 @@ hand_over (const mach_msg_header_t *request, mach_port_t port)
   if (!own)
     return false;
   pthread_mutex_lock (&posix_watch.lock);
+  /* A true kernel's message waits only for a free page, or for the tracer.  */
   if (posix_watch.threads >= WAITING_MAX)
-    give_up_oldest (!posix_touch_is_free (KEPT_PERCENT));
+    give_up_oldest (!posix_touch_is_free (KEPT_PERCENT) || is_traced ());
   else
     limit_waiting ();
   started = posix_watch.threads < 2 * WAITING_MAX
