@@ -208,7 +208,9 @@ signal_timers_await (void)
   for (int ticks = 0; ticks < AWAIT_TICKS_MAX && is_overdue (readings); ticks++)
     {
       signal_thread_wake ();
-      thread_switch (MACH_PORT_NULL, SWITCH_OPTION_DEPRESS, POSIX_TICK_NS / NS_PER_MS);
+      /* The signal thread usually needs only its turn, and no whole tick.  */
+      thread_switch (MACH_PORT_NULL, ticks == 0 ? SWITCH_OPTION_DEPRESS : SWITCH_WAIT,
+                     POSIX_TICK_NS / NS_PER_MS);
     }
 }
 
