@@ -34,7 +34,9 @@ on_bench() # K LIMIT_S COMMAND
 
 bench_boot()
 {
-	testbed/cluster --run "$bench_folder" up 2 --tests --watch $$ \
+	local tests=$logs/bench/tests.tar
+	pack_tests "$tests" testbed/bench.sh || return
+	testbed/cluster --run "$bench_folder" up 2 --watch $$ --input "1:$tests" --input "2:$tests" \
 		--input "1:$B/demo/node1.tar" --input "1:$B/demo/bench.tar" --input "2:$B/demo/bench.tar" &&
 	on_bench 1 30 'netmsg -s / && { /bench/netbench udp-server 7000 >/dev/null 2>&1 &
 		/bench/netbench tcp-server 7001 >/dev/null 2>&1 & }' &&

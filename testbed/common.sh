@@ -54,3 +54,16 @@ children_of() # PID
 		sed -n 's/^Pid:[[:space:]]*//p' "$file" 2>/dev/null
 	done
 }
+
+# Packs the test programs whose names occur in SCRIPT. All of them would double the time of each boot,
+# and take much of a node's memory. await-text goes to /bin, because scenarios use it like a command
+# of the shell.
+pack_tests() # TAR SCRIPT
+{
+	local unused
+	unused=$(tar -tf "$B/node/tests.tar" | grep -vE '(/|\.scn)$' |
+		grep -vE "/($(grep -oE '[[:alnum:]-]+' "$2" | sort -u | paste -sd '|'))\$")
+	tar --delete -f - -T <(echo "$unused") <"$B/node/tests.tar" >"$1" &&
+		tar --append -f "$1" --format=ustar --owner=0 --group=0 --numeric-owner \
+			-C "$B/node/root/tests/cluster" --transform 's,^,./bin/,' await-text
+}

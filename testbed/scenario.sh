@@ -141,22 +141,10 @@ fails_with() # TEXT K PATTERN COMMAND
 	fi
 }
 
-# Packs the test programs whose names occur in this scenario. All of them would double the time
-# of each boot. await-text goes to /bin, because scenarios use it like a command of the shell.
-pack_tests() # TAR
-{
-	local unused
-	unused=$(tar -tf "$B/node/tests.tar" | grep -vE '(/|\.scn)$' |
-		grep -vE "/($(grep -oE '[[:alnum:]-]+' "$script" | sort -u | paste -sd '|'))\$")
-	tar --delete -f - -T <(echo "$unused") <"$B/node/tests.tar" >"$1" &&
-		tar --append -f "$1" --format=ustar --owner=0 --group=0 --numeric-owner \
-			-C "$B/node/root/tests/cluster" --transform 's,^,./bin/,' await-text
-}
-
 boot() # N [OPTION...]
 {
 	local k inputs=()
-	pack_tests "$scratch/tests.tar" || bail_out "the test programs are built: make node"
+	pack_tests "$scratch/tests.tar" "$script" || bail_out "the test programs are built: make node"
 	for k in $(seq "$1"); do
 		inputs+=(--input "$k:$scratch/tests.tar")
 	done
