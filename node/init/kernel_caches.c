@@ -11,6 +11,7 @@
 #include <mach/vm_statistics.h>
 #include <mach_debug/mach_debug.h>
 #include "init.h"
+#include "mach/kernel_caches.h"
 
 #define TABLE_CACHES "pmap_L" /* their names end with the tables' level */
 
@@ -22,7 +23,6 @@ enum {
   FREE_PART = 2,
   IDLE_PART = 16,
   CACHES_MAX = 128,
-  ENDLESS_BYTES = 0x7ffff000, /* more than the kernel's address space has room for */
 };
 
 struct cache_use
@@ -66,16 +66,6 @@ is_worth_reading (vm_size_t memory_bytes)
   return free_bytes < memory_bytes / FREE_PART && kernel_bytes > memory_bytes / IDLE_PART;
 }
 
-/* GNU Mach has no call for this.  But it empties its caches before it refuses a message for lack
-   of room (kmem_valloc).  It does not read such a message.  */
-static void
-empty_caches (void)
-{
-  mach_msg (&(mach_msg_header_t){ 0 }, MACH_SEND_MSG, ENDLESS_BYTES, 0, MACH_PORT_NULL, 0,
-            MACH_PORT_NULL);
-  report ("asked the kernel to free its caches; its `no more room' is no error");
-}
-
 /* These calls can wait for memory, so the thread that ends programs must not make them.  */
 static void *
 watch (void *argument)
@@ -93,7 +83,8 @@ watch (void *argument)
         looks++;
       else if (use.idle_bytes > memory_bytes / IDLE_PART)
         {
-          empty_caches ();
+          kernel_caches_empty ();
+          report ("asked the kernel to free its caches; its `no more room' is no error");
           looks = 0;
         }
     }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
+#include "mach/kernel_caches.h"
 #include "shortage.h"
 #include "tasks.h"
 
@@ -283,6 +284,8 @@ test_holes_of_inet (void)
 int
 main (void)
 {
+  /* Earlier programs can leave 1/16 of the memory there, which no disk could make up for.  */
+  kernel_caches_empty ();
   test_unstoppable ();
   test_ended (take_all, "a program that takes all memory is ended");
   test_holes_of_inet ();
