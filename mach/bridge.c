@@ -2,6 +2,7 @@
 #include "mach/bridge_internal.h"
 
 #include "mach/resident.h"
+#include "mach/take.h"
 
 #include <errno.h>
 #include <mach/thread_switch.h>
@@ -165,6 +166,18 @@ struct rights *
 bridge_rights (struct bridge *bridge)
 {
   return bridge->rights;
+}
+
+enum dr_status
+bridge_give_root (struct bridge *bridge, uint64_t session, uint64_t request, mach_port_t root)
+{
+  struct wire_right right = take_right (&bridge->proxies, root, WIRE_SEND);
+  enum dr_status status
+      = rights_give_root (bridge->rights, bridge_now (), session, request, &right, 0);
+
+  if (status != DR_OK || right.reference != WIRE_LOCAL)
+    mach_port_deallocate (mach_task_self (), root);
+  return status;
 }
 
 bool

@@ -182,6 +182,11 @@ bool bridge_discards_memory (struct bridge *bridge);
 
 struct rights *bridge_rights (struct bridge *bridge);
 
+/* Answers `root_wanted` with the send right ROOT, and consumes that right.  ROOT may lead to a proxy
+   port.  Returns what rights_give_root does.  After an error the request is still open.  */
+enum dr_status bridge_give_root (struct bridge *bridge, uint64_t session, uint64_t request,
+                                 mach_port_t root);
+
 /* Stores in *HOME the node to which messages for PORT are sent.  False: PORT, a name of this task,
    is no proxy port, or its home node has not yet confirmed a route.  */
 bool bridge_home (struct bridge *bridge, mach_port_t port, struct rights_key *home);

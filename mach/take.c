@@ -86,7 +86,7 @@ is_named_send (const struct wire_right *right)
   return right->disposition == WIRE_SEND && right->name != MACH_PORT_NULL;
 }
 
-static struct wire_right
+struct wire_right
 take_right (const struct proxies *proxies, uint32_t name, uint8_t disposition)
 {
   struct wire_right right = { .disposition = disposition };

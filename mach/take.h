@@ -21,6 +21,10 @@ struct taken
 enum dr_status take_message (struct taken *taken, const mach_msg_header_t *header,
                              const struct proxies *proxies, const struct dr_alloc *alloc);
 
+/* Describes the right NAME of this task for the engine.  DISPOSITION is WIRE_SEND or the like.  The
+   right stays the caller's.  */
+struct wire_right take_right (const struct proxies *proxies, uint32_t name, uint8_t disposition);
+
 /* Finds out anew which send rights lead to proxies.  Call it if PROXIES may have changed since
    take_message: a proxy becomes an ordinary port when its receive right arrives.  */
 void take_look_up_proxies (struct taken *taken, const struct proxies *proxies);

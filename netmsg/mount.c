@@ -231,23 +231,11 @@ struct root_answer
 };
 
 static void
-give_root (struct service *service, uint64_t session, uint64_t request, mach_port_t root,
-           uint32_t error)
+refuse_root (struct service *service, uint64_t session, uint64_t request, enum root_error error)
 {
-  struct wire_right right = { .disposition = WIRE_SEND };
+  const struct wire_right none = { .disposition = WIRE_SEND };
 
-  if (root != MACH_PORT_NULL)
-    {
-      right.reference = WIRE_LOCAL;
-      right.name = root;
-    }
-  if (rights_give_root (bridge_rights (service->bridge), bridge_now (), session, request, &right,
-                        error)
-          == DR_OK
-      || root == MACH_PORT_NULL)
-    return;
-  mach_port_deallocate (mach_task_self (), root);
-  give_root (service, session, request, MACH_PORT_NULL, ROOT_NOT_POSSIBLE);
+  rights_give_root (bridge_rights (service->bridge), bridge_now (), session, request, &none, error);
 }
 
 /* Looks up the served path again for every request, because the file there may have changed.  */
@@ -268,7 +256,8 @@ answer (struct job *job)
   member->roots_wanted--;
   if (good && member->session == work->session)
     member->uid = uid;
-  give_root (service, work->session, work->request, root, good ? 0 : ROOT_NOT_POSSIBLE);
+  if (!good || bridge_give_root (service->bridge, work->session, work->request, root) != DR_OK)
+    refuse_root (service, work->session, work->request, ROOT_NOT_POSSIBLE);
   bridge_leave (service->bridge);
   free (work);
 }
@@ -284,7 +273,7 @@ mount_root_wanted (void *argument, uint64_t session, uint64_t request)
     return;
   if (service->served[0] == 0)
     {
-      give_root (service, session, request, MACH_PORT_NULL, ROOT_NOT_SERVED);
+      refuse_root (service, session, request, ROOT_NOT_SERVED);
       return;
     }
   /* The engine's limit begins anew with each session, but a lookup can outlive its session.  */
@@ -293,7 +282,7 @@ mount_root_wanted (void *argument, uint64_t session, uint64_t request)
     {
       service_log (service, "%s: no room for another lookup of its path; %u wait for the server",
                    member->peer->name, member->roots_wanted);
-      give_root (service, session, request, MACH_PORT_NULL, ROOT_NOT_POSSIBLE);
+      refuse_root (service, session, request, ROOT_NOT_POSSIBLE);
       return;
     }
   *work = (struct root_answer){ { NULL, answer }, service, member, session, request, "" };

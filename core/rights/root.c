@@ -52,8 +52,9 @@ root_get (struct rights *r, uint64_t session, uint64_t *request)
 static enum dr_status
 root_port (struct rights *r, const struct wire_right *right, struct port **out)
 {
-  struct port *port = port_by_name (r, right->name);
-  if (port && (port->once || port->state == STATE_DEAD))
+  bool is_proxy = right->reference == WIRE_PROXY;
+  struct port *port = is_proxy ? port_by_proxy (r, right->proxy) : port_by_name (r, right->name);
+  if (port ? port->once || port->is_remnant || port->state == STATE_DEAD : is_proxy)
     return DR_INVALID;
   if (!port && (port = port_make (r, NULL, STATE_HOME, false)))
     port_set_name (r, port, right->name);
@@ -70,9 +71,7 @@ post_root (struct rights *r, struct session *s, struct frame *f, struct message 
   struct note *note = note_new (r, s->id, 0, &(struct frame){ .type = FRAME_GET_ROOT });
   struct dr_buf *buf = dr_buf_new (&r->alloc, FRAME_CONTROL_BYTES_MAX);
   enum dr_status st = note && buf ? DR_OK : DR_NO_MEMORY;
-  if (st == DR_OK && m->ports[0] && import_of (m->ports[0], s))
-    st = DR_INVALID; /* it is the peer's own port */
-  /* If the port is on another node, we are the relay until the peer knows its home node.  */
+  /* If the port is on another node, we are the relay.  That node may be the peer itself.  */
   if (st == DR_OK && m->ports[0])
     st = export_ensure (r, m->ports[0], s, &offer.export);
   if (st)
@@ -97,7 +96,7 @@ root_give (struct rights *r, uint64_t session, uint64_t request, const struct wi
 {
   struct session *s = session_find (r, session);
   struct frame f = { .type = FRAME_ROOT, .id = request, .error = error };
-  bool given = right->reference == WIRE_LOCAL;
+  bool given = right->reference == WIRE_LOCAL || right->reference == WIRE_PROXY;
   struct port *port = NULL;
   enum dr_status st;
 
@@ -116,7 +115,7 @@ root_give (struct rights *r, uint64_t session, uint64_t request, const struct wi
       message_set (m, 0, port);
       st = post_root (r, s, &f, m);
     }
-  if (st == DR_OK && port)
+  if (st == DR_OK && right->reference == WIRE_LOCAL)
     {
       if (port->urefs == 0 && port->state == STATE_HOME)
         work_add (r, &port->work, PORT_WATCH);

@@ -296,9 +296,10 @@ give_root (struct node *node, const struct rights_action *action, uint64_t now)
   struct wire_right right = { .reference = name == MK_NULL ? WIRE_NULL : WIRE_LOCAL,
                               .disposition = WIRE_SEND,
                               .name = name };
+  node_look_up_proxy (node, &right);
   enum dr_status status = rights_give_root (node->engine, now, action->session, action->request,
                                             &right, name == MK_NULL ? 1 : 0);
-  if (name != MK_NULL && status != DR_OK)
+  if (name != MK_NULL && (status != DR_OK || right.reference == WIRE_PROXY))
     mk_deallocate (node->task, name);
 }
 

@@ -61,6 +61,8 @@ struct proxy *node_proxy_named (struct node *, mk_name);
 void node_forget_proxy (struct node *, struct proxy *);
 
 /* node_receive.c */
+/* Finds out whether the send right RIGHT leads to a proxy.  */
+void node_look_up_proxy (struct node *, struct wire_right *right);
 /* Drops what the driver still owns of T.  TAKEN: the engine took the message with its rights.  */
 void node_settle (struct node *, struct translated *t, bool taken);
 void node_requeue_no_senders (struct node *, struct proxy *);

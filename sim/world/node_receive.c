@@ -22,9 +22,8 @@ take_request (struct node *node, mk_name name, int32_t id)
   return right;
 }
 
-/* Finds out whether the send right RIGHT leads to a proxy.  */
-static void
-look_up_proxy (struct node *node, struct wire_right *right)
+void
+node_look_up_proxy (struct node *node, struct wire_right *right)
 {
   if (right->disposition != WIRE_SEND || right->name == MK_NULL)
     return;
@@ -106,9 +105,9 @@ offer (struct node *node, uint32_t number, struct translated *t, uint64_t now)
   t->wire.rights = t->rights;
   t->wire.receives = t->receives;
   t->wire.regions = t->regions;
-  look_up_proxy (node, &t->wire.reply);
+  node_look_up_proxy (node, &t->wire.reply);
   for (uint32_t i = 0; i < t->wire.rights_count; i++)
-    look_up_proxy (node, &t->rights[i]);
+    node_look_up_proxy (node, &t->rights[i]);
   node->events++;
   enum dr_status status = rights_message (node->engine, now, number, &t->wire);
   if (status == DR_NO_MEMORY || status == DR_LIMIT)

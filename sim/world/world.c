@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "core/base/random.h"
 #include "sim/world/links.h"
+#include "sim/world/tasks.h"
 
 #include <stdarg.h>
 #include <stdlib.h>
@@ -90,6 +91,30 @@ on_connect (void *ctx, struct node *node, const struct rights_key *key)
   w->connect[index_of (w, node)][key->bytes[0] - 1] = true;
 }
 
+/* Returns a copy of any send right of node I's root task, as the root for the peer of SESSION.
+   The right can lead to a proxy port, as when netmsg serves a path inside a mount.  MK_NULL: the
+   node serves its own root port.  */
+static mk_name
+mounted_root (struct world *w, unsigned i, uint64_t session)
+{
+  struct task *t = &w->node[i].root;
+  mk_name name, held = tasks_some_name (w, t, MK_TYPE_SEND);
+  unsigned peer = 0;
+  uint64_t id;
+
+  while (peer < w->options.nodes && !(network_session_between (w, i, peer, &id) && id == session))
+    peer++;
+  if (peer == w->options.nodes || held == MK_NULL || t->doubtful[held] || world_hostile (w, i)
+      || mk_extract_right (t->mk, held, MK_COPY_SEND, node_task (w->node[i].node), &name)
+             != MK_SUCCESS)
+    return MK_NULL;
+  w->node[peer].root_expected = t->names[held];
+  w->unreachable = true; /* node I can be a relay now */
+  if (world_hostile (w, peer))
+    world_tell (w, t->names[held]);
+  return name;
+}
+
 static mk_name
 on_root (void *ctx, struct node *node, uint64_t session)
 {
@@ -98,6 +123,8 @@ on_root (void *ctx, struct node *node, uint64_t session)
   struct world_node *n = &w->node[i];
   uint64_t hostile;
   mk_name name, own = n->root_name;
+  if (w->options.mounts && (name = mounted_root (w, i, session)) != MK_NULL)
+    return name;
   /* The hostile node gets another root port, so that it does not taint everything at once.  */
   if (n->public_uid != 0 && network_session_between (w, i, w->options.nodes - 1, &hostile)
       && hostile == session)

@@ -37,6 +37,7 @@ struct world_options
   /* Few tasks pass few ports around, mostly to other nodes.  So hand-offs and moves of one port
      cross each other, which is rare otherwise.  */
   bool dense;
+  bool mounts;         /* a node can serve any port that it holds, as from a mount */
   bool onces;          /* ports have many send-once rights, and few send rights */
   bool rings;          /* tasks send receive rights to each other's ports at the same time */
   bool scarce;         /* a node makes only two spare rights for each peer */
