@@ -26,7 +26,7 @@ static const char usage[]
       "  --steps N      steps under faults (default: 400 to 3200, by the seed)\n"
       "  --faults LIST  of cuts,crashes,memory,slow,hostile,mute,moves,wide,link,sparse,far,\n"
       "                 returns,confined,awaited,narrow,dense,onces,scarce,relaying,rests,rings,\n"
-      "                 mounts or none (default: by the seed):\n"
+      "                 mounts,reserves,abandons or none (default: by the seed):\n"
       "                   cuts     sessions end, connections fail, pairs are cut off\n"
       "                   crashes  a node loses everything and starts again\n"
       "                   memory   allocations of the engines fail\n"
@@ -50,6 +50,8 @@ static const char usage[]
       "                   rests    a node delivers none of a peer's messages for a while\n"
       "                   rings    tasks send receive rights to each other's ports\n"
       "                   mounts   a node's root can be any port that it holds\n"
+      "                   reserves messages wait for room for their answers\n"
+      "                   abandons nodes give up proxy ports, as for lost memory objects\n"
       "  --trace        print every event (best with --worlds 1)\n"
       "  --dump         and, when an invariant breaks, what every engine knows\n"
       "  --keep LIST    of the one world only these parts of its steps; what sim prints as the\n"
@@ -87,6 +89,8 @@ const struct feature features[] = {
   { "relaying", offsetof (struct world_options, relaying), 1 | 1 << 19 | 1 << 10 },
   { "rests", offsetof (struct world_options, rests), 1 << 7 | 1 << 11 | 1 << 18 },
   { "mounts", offsetof (struct world_options, mounts), 1 << 2 | 1 << 8 | 1 << 16 },
+  { "reserves", offsetof (struct world_options, reserves), 1 << 3 | 1 << 13 | 1 << 19 },
+  { "abandons", offsetof (struct world_options, abandons), 12 | 1 << 15 | 1 << 21 },
   { "rings", offsetof (struct world_options, rings), 3 | 1 << 9 | 1 << 12 | 1 << 5 },
 };
 const unsigned features_count = sizeof features / sizeof *features;

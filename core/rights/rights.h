@@ -317,8 +317,8 @@ void rights_answers_go_to (struct rights *rights, uint64_t session, uint32_t pro
 void rights_send_once_gone (struct rights *rights, uint64_t now, uint32_t proxy);
 
 /* Treats the port of PROXY as dead, on this node and on those for which it relays.  The port itself
-   lives on, and a right to it that arrives later gets a new proxy.  Does nothing while its receive
-   right moves here or away.  */
+   lives on, and a right to it that arrives later gets a new proxy.  The messages that wait at PROXY
+   are destroyed.  Does nothing while the receive right moves here or away.  */
 void rights_abandon (struct rights *rights, uint64_t now, uint32_t proxy);
 
 /* Answer PROXY_MARK and PROXY_CLOSE.  NAME is the port's name in the driver's task.  The driver has

@@ -67,6 +67,23 @@ node_use_rests (struct node *node, unsigned actions)
 {
   node->rest_after = actions;
 }
+void
+node_count_answers (struct node *node)
+{
+  node->counts_answers = true;
+}
+
+void
+node_abandon (struct node *node, uint32_t choice, uint64_t now)
+{
+  if (node->proxies == 0)
+    return;
+  uint32_t number = node->proxy[choice % node->proxies].number;
+  trace (node, "proxy %u abandoned", number);
+  rights_abandon (node->engine, now, number);
+  node_run (node, now);
+}
+
 struct mk *
 node_kernel (struct node *node)
 {
@@ -323,6 +340,8 @@ execute (struct node *node, const struct rights_action *action, uint64_t now)
         dr_assert (d != NULL);
         if (node->world.delivers != NULL)
           node->world.delivers (node->world.ctx, node, action);
+        if (node->counts_answers && action->message->reply.reference == WIRE_PROXY)
+          rights_answers_go_to (node->engine, action->source, action->message->reply.proxy);
         d->action = *action;
         while (*p != NULL)
           p = &(*p)->next;

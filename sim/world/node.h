@@ -48,6 +48,10 @@ void node_destroy (struct node *);
 void node_use_regions (struct node *);
 /* From now on, a peer rests after every ACTIONS deliveries or new proxies; see rights_rest.  */
 void node_use_rests (struct node *, unsigned actions);
+/* From now on, a reply port's messages count as answers; see rights_answers_go_to.  */
+void node_count_answers (struct node *);
+/* Gives up one proxy, if there is one; see rights_abandon.  Any CHOICE selects one.  */
+void node_abandon (struct node *, uint32_t choice, uint64_t now);
 struct mk *node_kernel (struct node *);
 struct mk_task *node_task (struct node *);
 struct rights *node_engine (struct node *);

@@ -45,6 +45,7 @@ struct node
   unsigned rest_after; /* actions; 0: no peer ever rests */
   unsigned since_rest; /* actions */
   bool peers_rest;
+  bool counts_answers;
   struct proxy *proxy;
   size_t proxies, room;
   struct delivery *deliveries;

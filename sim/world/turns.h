@@ -28,14 +28,15 @@ enum turn {
   TURN_SLOW,
   TURN_DEAF,
   TURN_TIME,
-  TURN_RETURN, /* an operation on receive rights that come back */
-  TURN_ONCE,   /* a task makes a send-once right, or drops a send right */
-  TURN_RING,   /* tasks make a ring of receive rights */
+  TURN_RETURN,  /* an operation on receive rights that come back */
+  TURN_ONCE,    /* a task makes a send-once right, or drops a send right */
+  TURN_RING,    /* tasks make a ring of receive rights */
+  TURN_ABANDON, /* a node gives up a proxy port */
   TURNS
 };
 
 /* One letter for each kind, in their order, for lists of turns to keep.  */
-#define TURN_LETTERS "dworsuay.xecmhlftbng"
+#define TURN_LETTERS "dworsuay.xecmhlftbngp"
 
 struct turns
 {

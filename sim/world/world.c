@@ -15,6 +15,8 @@ enum {
   STEP_US = 500,
   SLOW_US_MAX = 100000,
   REST_AFTER_ACTIONS_MAX = 5,
+  ANSWER_BYTES = 4096,
+  ANSWERS_RESERVED_MAX = 4,
   MEMORY_EVERY = 64, /* steps */
 };
 
@@ -228,6 +230,12 @@ is_any_message (int32_t id)
   return true;
 }
 
+static uint64_t
+any_answer_bytes (const struct wire_message *request)
+{
+  return ANSWER_BYTES;
+}
+
 void
 world_boot (struct world *w, unsigned i)
 {
@@ -246,6 +254,11 @@ world_boot (struct world *w, unsigned i)
     config.needs_one_route = is_any_message;
   if (w->options.scarce)
     config.budget.spares_max = 2;
+  if (w->options.reserves)
+    {
+      config.answer_bytes = any_answer_bytes;
+      config.budget.reserved_bytes_max = ANSWERS_RESERVED_MAX * ANSWER_BYTES;
+    }
   config.window_messages = 1 + world_roll (w, WORLD_WINDOW_MAX);
   if (w->options.sealed)
     {
@@ -259,6 +272,8 @@ world_boot (struct world *w, unsigned i)
   n->node = node_create (&asks, &config, &w->account[i].engine.alloc);
   if (w->options.far)
     node_use_regions (n->node);
+  if (w->options.reserves)
+    node_count_answers (n->node);
   if (w->options.rests)
     node_use_rests (n->node, 1 + (unsigned)((w->options.seed + i) % REST_AFTER_ACTIONS_MAX));
   if (w->options.link)
@@ -374,6 +389,11 @@ fault (struct world *w)
     w->cut[a][b] = w->cut[b][a] = !w->cut[a][b];
   if (w->options.memory && world_turn (w, TURN_MEMORY) && world_roll (w, 100) == 0)
     w->allocation_failures = world_roll (w, 3) == 0 ? world_roll (w, 300) : 0;
+  if (w->options.abandons && world_turn (w, TURN_ABANDON) && world_roll (w, 200) == 0)
+    {
+      w->faults = true;
+      node_abandon (w->node[a].node, world_roll (w, UINT32_MAX), w->now);
+    }
   if (w->options.hostile && world_turn (w, TURN_HOSTILE))
     hostile_step (w);
   if (w->options.slow && world_turn (w, TURN_SLOW) && world_roll (w, 100) == 0)

@@ -40,6 +40,8 @@ struct world_options
   bool mounts;         /* a node can serve any port that it holds, as from a mount */
   bool onces;          /* ports have many send-once rights, and few send rights */
   bool rings;          /* tasks send receive rights to each other's ports at the same time */
+  bool reserves;       /* each message needs room for a long answer, and there is little room */
+  bool abandons;       /* nodes give up proxy ports, as for lost memory objects */
   bool scarce;         /* a node makes only two spare rights for each peer */
   bool sealed;         /* identities of ports cannot be guessed, as on a real node */
   bool hostile;        /* the last node breaks the protocol */
