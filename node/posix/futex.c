@@ -19,6 +19,7 @@
 #include <time.h>
 #include <mach/gnumach.h>
 #include "guard.h"
+#include "lock.h"
 #include "prototypes.h"
 #include "robust.h"
 #include "shared.h"
@@ -26,7 +27,7 @@
 #include "turns.h"
 
 /* gsync_wait's and gsync_wake's flags.  */
-enum { SHARED = 1, TIMED = 4, BROADCAST = 8 };
+enum { SHARED = 1, BROADCAST = 8 };
 
 enum {
   WAIT = 0,
@@ -173,8 +174,7 @@ deadline (int op, const struct timespec *timeout)
 static long
 wait_gsync (const volatile int *address, int value, unsigned ms, int flags)
 {
-  switch (gsync_wait (mach_task_self (), (vm_offset_t)address, (unsigned)value, 0, ms,
-                      flags | (ms ? TIMED : 0)))
+  switch (posix_wait_at_word (address, value, ms, flags))
     {
     case KERN_SUCCESS:
       return 0;

@@ -38,8 +38,8 @@ $(posix_stubs:%=$(B)/node/posix/%_server.c): $(B)/node/posix/%_server.c: node/de
 	@mkdir -p $(@D)
 	MIGFLAGS="-DSERVERPREFIX=posix_S_" tools/mig server $(posix_defs_$*) $@ $(@:.c=.h)
 $(posix_stubs:%=$(B)/node/posix/%_server.h): $(B)/node/posix/%.h: $(B)/node/posix/%.c
-$(B)/node/posix/signal_thread.o: $(posix_stubs:%=$(B)/node/posix/%_server.h)
-$(B)/node/posix/signal_thread.o: posix_extra = $(posix_stub_flags)
+$(B)/node/posix/signal_thread.o $(B)/node/posix/signal_fault.o: $(posix_stubs:%=$(B)/node/posix/%_server.h)
+$(B)/node/posix/signal_thread.o $(B)/node/posix/signal_fault.o: posix_extra = $(posix_stub_flags)
 $(posix_stubs:%=$(B)/node/posix/%_server.o): $(B)/node/posix/%_server.o: $(B)/node/posix/%_server.c node/posix/part.mk $(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	$(B)/node/cc $(STD) -O2 -w $(posix_stub_flags) -c -o $@ $<
 posix_objects += $(posix_stubs:%=$(B)/node/posix/%_server.o)

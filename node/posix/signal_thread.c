@@ -7,14 +7,11 @@
 #include "signal_kick.h"
 #include "process.h"
 #include "files.h"
-#include "guard.h"
 #include "mach/priority.h"
 #include "prototypes.h"
 #include <string.h>
 #include <sys/wait.h>
-#include <mach/exception.h>
 #include <mach/mach_host.h>
-#include <mach/machine/thread_status.h>
 #include <mach/task_special_ports.h>
 #include <mach/thread_special_ports.h>
 #include <hurd/process.h>
@@ -22,30 +19,30 @@
 #include <hurd/process_request.h>
 #include <signal_message.h>
 #include "msg_server.h"
-#include "exc_server.h"
 
 boolean_t msg_server (mach_msg_header_t *request, mach_msg_header_t *reply);
-boolean_t exc_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 
 /* The signal thread has it while it works, but not while it waits for a message.  */
 static posix_lock_t at_work;
 /* A wake message is under way.  More of them would leave no room for signals in the port.  */
 static bool is_woken;
+static bool is_stuck; /* inside signal_thread_is_stuck */
 
 enum {
   SIGNAL_STACK_BYTES = 32768,
-  LAST_STACK_BYTES = 32768, /* for the default action of a child of vfork */
   MESSAGE_BYTES = 2048,
   WAKE_MESSAGE_ID = 23199, /* this process sends it to itself, to look at timers and takers */
 };
 
-/* A message for the parent of a vfork.  It comes before all that wait in the parent's port.  Its
-   size is 0 if there is none.  */
-static union
+union message
 {
   mach_msg_header_t head;
-  char bytes[MESSAGE_BYTES];
-} aside __attribute__ ((aligned (16)));
+  alignas (16) char bytes[MESSAGE_BYTES];
+};
+
+/* A message for the parent of a vfork.  It comes before all that wait in the parent's port.  Its
+   size is 0 if there is none.  */
+static union message aside;
 
 /* A message ends the signal thread's wait.  Any thread may call this.  */
 void
@@ -246,134 +243,6 @@ take_signal_message (const struct signal_message *message)
   return error;
 }
 
-/* ---- exceptions */
-
-/* The present message is an exception whose reply port thread_abort has destroyed.  The thread
-   faults anew then, unless it was at a breakpoint.  */
-static bool is_aborted;
-
-/* Returns the siginfo for an exception.  ADDRESS is used for memory faults only.  */
-static siginfo_t
-info_of_exception (int exception, int code, unsigned long address, unsigned long instruction)
-{
-  siginfo_t info = { .si_signo = SIGILL, .si_code = ILL_ILLOPC };
-
-  info.si_addr = (void *)(exception == EXC_BAD_ACCESS ? address : instruction);
-  switch (exception)
-    {
-    case EXC_BAD_ACCESS:
-      info.si_signo = code == KERN_MEMORY_ERROR || code == KERN_MEMORY_FAILURE ? SIGBUS : SIGSEGV;
-      info.si_code = info.si_signo == SIGBUS           ? BUS_ADRERR
-                     : code == KERN_PROTECTION_FAILURE ? SEGV_ACCERR
-                                                       : SEGV_MAPERR;
-      break;
-    case EXC_BAD_INSTRUCTION:
-      if (code != EXC_I386_GPFLT && code != EXC_I386_STKFLT)
-        break;
-      info = (siginfo_t){ .si_signo = SIGSEGV,
-                          .si_code
-                          = SI_KERNEL }; /* the address is not one that any memory can have */
-      break;
-    case EXC_ARITHMETIC:
-      info.si_signo = SIGFPE;
-      info.si_code = code == EXC_I386_DIV    ? FPE_INTDIV
-                     : code == EXC_I386_INTO ? FPE_INTOVF
-                                             : FPE_FLTINV;
-      break;
-    case EXC_BREAKPOINT:
-      info.si_signo = SIGTRAP;
-      info.si_code = code == EXC_I386_SGL ? TRAP_TRACE : TRAP_BRKPT;
-      break;
-    }
-  return info;
-}
-
-/* Prints on the kernel's console, so that the message is seen wherever the program's output
-   goes.  */
-static void
-report_crash (int signal, long address, const struct i386_thread_state *state)
-{
-  posix_debug ("pid %ld (%s): %s at address 0x%lx, rip 0x%lx, rsp 0x%lx\n", sys_getpid (),
-               program_invocation_name,
-               signal == SIGFPE   ? "arithmetic fault"
-               : signal == SIGILL ? "illegal instruction"
-                                  : "memory fault",
-               address, (unsigned long)state->rip, (unsigned long)state->ursp);
-}
-
-/* Makes TARGET run its handler for the fault, or ends the process.  A thread cannot run a handler
-   if it faulted IN_SYSTEM: in a system call, or while it was saving its registers.  A child of
-   vfork ends by the default action, which its thread takes in place of a handler.  */
-static void
-take_fault (struct posix_thread *target, bool in_system, const siginfo_t *info, long address,
-            const struct i386_thread_state *state)
-{
-  struct kernel_sigaction *action = &signal_state.actions[info->si_signo];
-  bool can_take = target && !in_system,
-       handles = action->handler != SIG_DFL && action->handler != SIG_IGN && can_take
-                 && !(target->blocked_signals & SIGNAL_BIT (info->si_signo));
-
-  if (!handles)
-    {
-      report_crash (info->si_signo, address, state);
-      if (!can_take || posix_process.vforked == MACH_PORT_NULL)
-        {
-          /* Another thread may be forking.  A thread that faulted in a system call may hold the
-             lock itself.  */
-          if (can_take)
-            posix_lock (&signal_state.lock);
-          signal_die (info->si_signo);
-        }
-      action->handler = SIG_DFL;
-      target->blocked_signals &= ~SIGNAL_BIT (info->si_signo);
-      /* The thread's own stack may have caused the fault.  The end of the child restores both.  */
-      static char last_stack[LAST_STACK_BYTES] __attribute__ ((aligned (16)));
-      action->flags |= SA_ONSTACK;
-      target->signal_stack = (stack_t){ .ss_sp = last_stack, .ss_size = sizeof last_stack };
-    }
-  posix_lock (&signal_state.lock);
-  signal_pending_add (target, info);
-  posix_unlock (&signal_state.lock);
-  signal_inject (target);
-}
-
-/* Tells whether a signal was injected into TARGET after its fault, which left STATE.  The thread
-   takes that signal first, and faults again.  Another thread may be injecting it at this moment, so
-   the thread may still have its old registers.  */
-static bool
-takes_signal_first (const struct posix_thread *target, int in_system,
-                    const struct i386_thread_state *state)
-{
-  return state->rip == (unsigned long)posix_signal_entry
-         || (in_system == THREAD_INJECTED && target->signal_registers.rip == state->rip);
-}
-
-/* Serves an exception.  The thread waits in the kernel until the reply, and then goes on as
-   signal_inject has arranged.  */
-kern_return_t
-posix_S_exception_raise (mach_port_t port, mach_port_t thread, mach_port_t task,
-                         integer_t exception, integer_t code, long subcode)
-{
-  struct i386_thread_state state = {};
-  mach_msg_type_number_t count = i386_THREAD_STATE_COUNT;
-
-  if (task != mach_task_self ())
-    return KERN_FAILURE; /* a fork's child has no exception port yet, so the kernel ends it */
-  if ((!is_aborted || exception == EXC_BREAKPOINT) && !posix_guard_recover (thread))
-    {
-      thread_get_state (thread, i386_REGS_SEGS_STATE, (thread_state_t)&state, &count);
-      siginfo_t info = info_of_exception (exception, code, subcode, state.rip);
-      struct posix_thread *target = signal_thread_of_port (thread);
-      /* Read once: an injection between two looks would pass for a fault in a system call.  */
-      int in_system = target ? __atomic_load_n (&target->in_system, __ATOMIC_SEQ_CST) : 0;
-      if (!takes_signal_first (target, in_system, &state))
-        take_fault (target, in_system, &info, subcode, &state);
-    }
-  drop_port (thread);
-  drop_port (task);
-  return KERN_SUCCESS;
-}
-
 /* ---- the signal thread's loop */
 
 /* Handles MESSAGE if vfork began or ended just after it was received.  The parent's message waits
@@ -385,6 +254,18 @@ set_aside (mach_msg_header_t *message)
     mach_msg_destroy (message);
   else
     memcpy (&aside, message, message->msgh_size);
+}
+
+/* Queues the exception MESSAGE again.  A message by a send-once right needs no room.  */
+static void
+put_back (mach_msg_header_t *message)
+{
+  message->msgh_bits
+      = (message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
+        | MACH_MSGH_BITS (MACH_MSG_TYPE_MAKE_SEND_ONCE, MACH_MSGH_BITS_REMOTE (message->msgh_bits));
+  message->msgh_local_port = message->msgh_remote_port;
+  message->msgh_remote_port = signal_state.exception_port;
+  mach_msg (message, MACH_SEND_MSG, message->msgh_size, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
 
 static void
@@ -403,15 +284,19 @@ serve_one (mach_msg_header_t *request, mig_reply_header_t *reply)
     }
   /* A new task can send to the exception port of the task that made it, and it may not be ours.  */
   bool exception = request->msgh_local_port == signal_state.exception_port;
-  is_aborted = exception && request->msgh_remote_port == MACH_PORT_DEAD;
-  if (!(exception ? exc_server : msg_server) (request, &reply->Head))
+  if (!(exception ? signal_fault_serve (request, &reply->Head, is_stuck)
+                  : msg_server (request, &reply->Head)))
     {
       mig_reply_setup (request, &reply->Head);
       if (request->msgh_id == SIGNAL_MESSAGE_ID && !exception)
         reply->RetCode = take_signal_message ((struct signal_message *)request);
     }
   if (reply->RetCode == MIG_NO_REPLY)
-    return;
+    {
+      if (exception)
+        put_back (request);
+      return;
+    }
   if (reply->RetCode != KERN_SUCCESS && !(reply->Head.msgh_bits & MACH_MSGH_BITS_COMPLEX))
     {
       request->msgh_remote_port = MACH_PORT_NULL; /* the reply has taken this right */
@@ -424,11 +309,40 @@ serve_one (mach_msg_header_t *request, mig_reply_header_t *reply)
     mach_msg_destroy (&reply->Head); /* frees the reply's rights and memory */
 }
 
+/* Returns false if no whole message has come from PORT within WAIT_MS; -1 is no limit.  REQUEST
+   has room for MESSAGE_BYTES.  */
+static bool
+receive (mach_msg_header_t *request, mach_port_t port, long wait_ms)
+{
+  mach_msg_return_t result
+      = mach_msg (request, MACH_RCV_MSG | (wait_ms < 0 ? 0 : MACH_RCV_TIMEOUT), 0, MESSAGE_BYTES,
+                  port, wait_ms < 0 ? 0 : wait_ms, MACH_PORT_NULL);
+
+  return !mach_msg_arrived_broken (result, request) && result == MACH_MSG_SUCCESS;
+}
+
+void
+signal_thread_is_stuck (void)
+{
+  const mach_port_t port = signal_state.exception_port;
+  union message request, reply;
+  mach_port_status_t status;
+
+  if (is_stuck || mach_port_get_receive_status (mach_task_self (), port, &status) != KERN_SUCCESS)
+    return;
+  is_stuck = true;
+  mach_port_move_member (mach_task_self (), port, MACH_PORT_NULL);
+  for (unsigned left = status.mps_msgcount; left > 0; left--)
+    if (receive (&request.head, port, 0))
+      serve_one (&request.head, (mig_reply_header_t *)&reply);
+  mach_port_move_member (mach_task_self (), port, signal_state.port_set);
+  is_stuck = false;
+}
+
 static void
 serve (void *unused)
 {
-  static char request[MESSAGE_BYTES] __attribute__ ((aligned (16))),
-      reply[MESSAGE_BYTES] __attribute__ ((aligned (16)));
+  static union message request, reply;
 
   for (;;)
     {
@@ -438,21 +352,27 @@ serve (void *unused)
       /* Under the lock, so that a child of vfork does not end between its limit and its time.  */
       long wait_ms = limits_check_processor_time (signal_timers_wait_ms ());
       posix_unlock (&at_work);
-      wait_ms = signal_kicks_wait_ms (wait_ms);
-      mach_msg_return_t result = mach_msg (
-          (mach_msg_header_t *)request, MACH_RCV_MSG | (wait_ms < 0 ? 0 : MACH_RCV_TIMEOUT), 0,
-          sizeof request, signal_state.port_set, wait_ms < 0 ? 0 : wait_ms, MACH_PORT_NULL);
+      bool has_come
+          = receive (&request.head, signal_state.port_set, signal_kicks_wait_ms (wait_ms));
+      bool is_aborted = has_come && signal_fault_is_aborted (&request.head);
 
-      posix_lock (&at_work);
+      if (!posix_try_lock (&at_work))
+        {
+          /* The lock's holder may be the thread that has faulted.  */
+          if (has_come && request.head.msgh_local_port == signal_state.exception_port)
+            {
+              put_back (&request.head);
+              has_come = false;
+            }
+          posix_lock (&at_work);
+        }
       if (aside.head.msgh_size != 0 && posix_process.vforked == MACH_PORT_NULL)
         {
-          serve_one (&aside.head, (mig_reply_header_t *)reply);
+          serve_one (&aside.head, (mig_reply_header_t *)&reply);
           aside.head.msgh_size = 0;
         }
-      is_aborted = false;
-      if (!mach_msg_arrived_broken (result, (mach_msg_header_t *)request)
-          && result == MACH_MSG_SUCCESS)
-        serve_one ((mach_msg_header_t *)request, (mig_reply_header_t *)reply);
+      if (has_come)
+        serve_one (&request.head, (mig_reply_header_t *)&reply);
       if (!is_aborted) /* or each kick would abort the next exception, too */
         signal_kicks_repeat ();
       signal_timers_ring ();
@@ -464,10 +384,13 @@ void
 signal_thread_pause (void)
 {
   posix_lock (&at_work);
+  posix_self ()->in_system++;
 }
+
 void
 signal_thread_go_on (void)
 {
+  posix_self ()->in_system--;
   posix_unlock (&at_work);
 }
 
@@ -555,6 +478,7 @@ signal_thread_start (void)
       return;
     }
   at_work = signal_state.execs = signal_state.last_serial = 0; /* a fork copies them as they were */
+  is_stuck = false;
   aside.head.msgh_size = 0;
   signal_only_thread (posix_self ());
   if (mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &signal_state.port_set)

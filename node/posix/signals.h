@@ -212,13 +212,25 @@ kern_return_t signal_suspend_thread (mach_port_t thread);
 /* Where an injected thread starts.  Until it has saved its registers, it is at this address.  */
 void posix_signal_entry (void);
 
+/* ---- signal_fault.c */
+/* Tells whether MESSAGE is an exception whose reply port thread_abort has destroyed.  The thread
+   faults anew then, unless it was at a breakpoint.  */
+bool signal_fault_is_aborted (const mach_msg_header_t *message);
+/* Serves an exception as MIG's exc_server does.  IS_STUCK: the signal thread waits for a lock, so
+   no handler can be started.  The result in REPLY is then MIG_NO_REPLY for a fault that needs one,
+   and REQUEST keeps its rights.  */
+bool signal_fault_serve (mach_msg_header_t *request, mach_msg_header_t *reply, bool is_stuck);
+
 /* ---- signal_thread.c */
 /* Starts the signal thread, if there is none yet, and tells the process server its port.  */
 void signal_thread_start (void);
 /* Gives the usual priority to the signal thread of this process, and to those of its later forks.
    A nice thread gets no turn on a busy machine, and no signal would end the process.  */
 void signal_thread_stays_prompt (void);
-/* Between these two calls the signal thread serves nothing.  */
+/* Serves the waiting faults that need no handler.  The signal thread calls this while it waits long
+   for a lock.  The holder may have faulted, and only the signal thread can end the process.  */
+void signal_thread_is_stuck (void);
+/* Between these two calls the signal thread serves nothing, and a fault ends the process.  */
 void signal_thread_pause (void);
 void signal_thread_go_on (void);
 /* Receives signals from PORT, in place of signal_state.message_port.  Messages to the old port wait

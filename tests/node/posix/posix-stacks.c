@@ -238,6 +238,66 @@ test_overflows (void)
   test_overflow_in_call ("overflow-in-other-calls-is-handled", use_process_calls);
 }
 
+/* Returns the lowest address of the calling thread's stack.  */
+static char *
+stack_end (void)
+{
+  pthread_attr_t attributes;
+  size_t size;
+  void *end;
+
+  pthread_getattr_np (pthread_self (), &attributes);
+  pthread_attr_getstack (&attributes, &end, &size);
+  return end;
+}
+
+/* Sets a timer with *LEFT_BYTES of stack.  The first alarm wakes the signal thread, which then needs
+   the lock of the timers.  */
+static void *
+alarm_at_stack_end (void *left_bytes)
+{
+  char *end = stack_end ();
+
+  alarm (60);
+  volatile char filler[(char *)__builtin_frame_address (0) - end - *(size_t *)left_bytes];
+  filler[0] = 0;
+  alarm (30);
+  _exit (filler[0]);
+}
+
+static int
+status_at_stack_end (size_t left_bytes)
+{
+  enum { LOOKS_MAX = 500, LOOK_US = 10000 };
+  int status = -1;
+  pthread_t thread;
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    {
+      pthread_create (&thread, NULL, alarm_at_stack_end, &left_bytes);
+      pause ();
+    }
+  for (int looks = 0; waitpid (pid, &status, WNOHANG) == 0; usleep (LOOK_US))
+    if (++looks == LOOKS_MAX)
+      kill (pid, SIGKILL);
+  return status;
+}
+
+/* The stack ends ever deeper inside the call, until it is long enough.  */
+static void
+test_overflow_with_lock (void)
+{
+  enum { STEP_BYTES = 64 };
+  size_t left_bytes = STEP_BYTES;
+  int status;
+
+  while ((status = status_at_stack_end (left_bytes)) == SIGSEGV)
+    left_bytes += STEP_BYTES;
+  check (status == 0 && left_bytes > STEP_BYTES, "overflow-with-a-lock-ends-the-process",
+         "status %#x with %zu bytes left", status, left_bytes);
+}
+
 static volatile int first_flags = -1, second_flags = -1;
 
 static int
@@ -294,20 +354,16 @@ static void *
 wait_at_stack_end (void *unused)
 {
   enum { LEFT_BYTES = 1024, TICK_US = 20000 };
-  pthread_attr_t attributes;
+  char *end = stack_end ();
   sigset_t none;
-  size_t size;
-  void *end;
 
   make_stack (SIGSTKSZ);
   sigaltstack (&(stack_t){ .ss_sp = stack, .ss_size = SIGSTKSZ }, NULL);
-  pthread_getattr_np (pthread_self (), &attributes);
-  pthread_attr_getstack (&attributes, &end, &size);
   sigemptyset (&none);
   pthread_sigmask (SIG_SETMASK, &none, NULL);
   setitimer (ITIMER_REAL, &(struct itimerval){ { 0, TICK_US }, { 0, TICK_US } }, NULL);
 
-  volatile char filler[(char *)__builtin_frame_address (0) - (char *)end - LEFT_BYTES];
+  volatile char filler[(char *)__builtin_frame_address (0) - end - LEFT_BYTES];
   filler[0] = 0;
   for (second_flags = -1; second_flags == -1;)
     ;
@@ -350,6 +406,7 @@ main (void)
   test_handler ();
   test_asynchronous_write ();
   test_overflows ();
+  test_overflow_with_lock ();
   test_handler_after_handler ();
   test_signal_at_stack_end ("overflow-beside-a-signal-is-handled", note_second, 0);
   test_signal_at_stack_end ("overflow-beside-a-second-signal-is-handled", raise_second, SA_ONSTACK);
