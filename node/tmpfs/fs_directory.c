@@ -261,7 +261,7 @@ S_dir_unlink (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, c
     {
       /* The translator of a removed file has nothing left to serve, and is asked to end.  */
       if (!error)
-        translator_goaway (control, HURD_FSYS_GOAWAY_UNLINK, reply);
+        translator_goaway (control, HURD_FSYS_GOAWAY_UNLINK, TMPFS_UNLINK_GOAWAY_MS, reply);
       mach_port_deallocate (mach_task_self (), control);
     }
   return error == HURD_EISDIR ? HURD_EPERM : error; /* glibc's remove tries rmdir only then */

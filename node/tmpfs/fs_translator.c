@@ -125,7 +125,7 @@ end_old (struct node *node, const struct ids *ids, int active_flags, int goaway_
     return 0;
   refer_port (old);
   node_ref (node);
-  error_t error = translator_goaway (old, goaway_flags, client);
+  error_t error = translator_goaway (old, goaway_flags, 0, client);
   if (!error)
     error = server_may_go_on (0);
   if (!error) /* the node may have been promised meanwhile */

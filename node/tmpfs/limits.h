@@ -93,7 +93,8 @@
    index, which may double.  The index takes less than this part of the file's size.  */
 #define TMPFS_LOAN_SPARE_BYTES (3 * TMPFS_PAGE_BYTES)
 #define TMPFS_INDEX_PART 16384u
-#define TMPFS_START_MS 60000u     /* lookups wait so long for a passive translator */
+#define TMPFS_START_MS 60000u        /* lookups wait so long for a passive translator */
+#define TMPFS_UNLINK_GOAWAY_MS 2000u /* unlink waits so long for its file's translator to end */
 #define TMPFS_CONCH_IDLE_MS 2000u /* a holder of the conch that does nothing for so long loses it */
 #define TMPFS_CONCH_WAIT_MS 60000u /* a busy holder loses it when a request has waited so long */
 #define TMPFS_THREADS_MAX 256u

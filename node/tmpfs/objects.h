@@ -320,8 +320,8 @@ bool translators_are_mounted (void);
 void translator_died (mach_port_t control);
 /* Asks the translator to end, by fsys_goaway.  The lock is released meanwhile.  CONTROL stays the
    caller's.  CLIENT is the reply port of the request that causes this: if it dies, the call ends
-   with HURD_EINTR.  */
-error_t translator_goaway (mach_port_t control, int flags, mach_port_t client);
+   with HURD_EINTR.  LIMIT_MS is as for posix_limit_requests.  */
+error_t translator_goaway (mach_port_t control, int flags, unsigned limit_ms, mach_port_t client);
 /* Sends fsys_syncfs to all translators, for at most TMPFS_SYNCFS_US.  Their own
    translators are not asked, because one of them may be this server.  Releases the lock.  */
 void translators_sync (bool wait, mach_port_t client);

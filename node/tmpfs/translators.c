@@ -135,13 +135,16 @@ translator_died (mach_port_t control)
 }
 
 error_t
-translator_goaway (mach_port_t control, int flags, mach_port_t client)
+translator_goaway (mach_port_t control, int flags, unsigned limit_ms, mach_port_t client)
 {
   struct lookup_wait wait = { .client = client };
   error_t error = lookup_call_begin (&wait, (const void *)(uintptr_t)control);
   if (error)
     return error;
-  error = lookup_call_end (&wait, fsys_goaway (control, flags));
+  posix_limit_requests (limit_ms);
+  error = fsys_goaway (control, flags);
+  posix_limit_requests (0);
+  error = lookup_call_end (&wait, error);
   /* The translator ended because of the request, or had died before.  */
   if (error == MIG_SERVER_DIED || error == MACH_SEND_INVALID_DEST)
     return 0;

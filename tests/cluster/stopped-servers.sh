@@ -1,6 +1,6 @@
 #!/bin/bash
 # SPDX-License-Identifier: GPL-2.0-or-later
-# A node's own spread server or netmsg is stopped. No command waits for it for ever.
+# A node's own spread server, netmsg or translator is stopped. No command waits for it for ever.
 . "$(dirname "$0")/../../testbed/scenario.sh"
 boot 3 --join
 try='try() { name=$1; shift; timeout -s KILL 30 "$@" >/tmp/$name 2>&1; echo status $? >>/tmp/$name; }'
@@ -8,6 +8,8 @@ try='try() { name=$1; shift; timeout -s KILL 30 "$@" >/tmp/$name 2>&1; echo stat
 on 3 "$try"'; for pid in $(pidof netmsg); do [ $((pid / 100000)) != 3 ] || kill -STOP $pid; done
 	(try status netmsg status & try stop netmsg stop & try serve netmsg -s / & wait; echo >/tmp/tried) & true' ||
 	bail_out "node 3's netmsg is stopped"
+passes "unlink does not wait for its file's translator" on 2 10 'settrans -ac /tmp/disk /hurd/tmpfs --max-bytes=1234567 &&
+	kill -STOP $(ps | awk "/max-bytes=123456[7]/ { print \$1 }") && unlink /tmp/disk'
 far=$(on 2 'echo $$') && on 1 "spread true && kill -0 $far && kill -STOP \$(pidof spread)" ||
 	bail_out "node 1's spread server is stopped"
 on 1 40 "$try; try ps ps & try nodes nodes & try spread spread echo runs & try kill sh -c 'kill -0 $far' & wait" ||
