@@ -282,7 +282,7 @@ libpager_memory_object_data_unlock (libpager_object_t object, mach_port_t contro
 }
 
 /* A program that poses as a kernel can return memory that faults.  The bare node's libports has
-   claimed that memory already; the Hurd's has not.  A read-only client's data are never used.  */
+   claimed that memory already, or has taken it out of the message; the Hurd's has not.  A read-only client's data are never used.  */
 static bool
 may_touch (struct port_info *object, vm_address_t data, vm_size_t bytes)
 {
@@ -303,11 +303,17 @@ libpager_memory_object_data_return (libpager_object_t object, mach_port_t contro
                                     boolean_t kernel_copy)
 {
   uint32_t client;
-  struct pager *pager
-      = may_touch (object, data, length) ? enter_for (object, control, &client) : NULL;
+  bool has_pages = length > 0 && may_touch (object, data, length);
+  struct pager *pager = enter_for (object, control, &client);
   struct dr_slice slice = { memory_wrap (data, length), 0, length };
   enum dr_status status;
-  if (pager)
+  if (pager && !has_pages)
+    {
+      /* The kernel has dropped these pages, so the store's versions must not take their place.  */
+      pages_client_silent (pager->pages, now_us (), client);
+      leave_after (pager, DR_INVALID);
+    }
+  else if (pager)
     {
       pager->statistics.returns++;
       pager->statistics.pages_returned += length / vm_page_size;

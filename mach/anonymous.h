@@ -54,7 +54,7 @@ anonymous_now (vm_address_t address, size_t bytes)
 }
 
 /* Returns whether a write to the region at *ADDRESS goes to an object of the kernel's own.  Moves
-   *ADDRESS behind the region.  True also if the kernel does not tell, as under rpctrace.  */
+   *ADDRESS behind the region.  True also if the kernel does not tell.  */
 static inline bool
 anonymous_region_after_write (vm_address_t *address)
 {

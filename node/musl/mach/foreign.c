@@ -16,7 +16,8 @@
    ones, and so does netmsg's farewell.  The question whether pages have arrived names no kernel, so
    it waits behind the messages of all.  No kernel's message may be lost, because the kernel has
    already dropped the pages in it.  If there is no thread for such a message, the receiving thread
-   touches its memory.
+   touches its memory.  If returned pages are given up all the same, the server gets their message
+   without them.  libpager then reports them as lost.
 
    A waiting request keeps memory that init cannot free.  In a shortage only few may wait, and not
    for long: one page of a request can keep a large memory object.  A receive right may be that of
@@ -208,6 +209,14 @@ has_died (mach_port_t port)
          && type & MACH_PORT_TYPE_DEAD_NAME;
 }
 
+/* Returns whether a true kernel's message may have to wait: for a free page, or for rpctrace.  */
+static bool
+kernels_may_wait (void)
+{
+  return !posix_touch_is_free (KEPT_PERCENT)
+         || kernel_object_kind (mach_task_self ()) != KERNEL_OBJECT_TASK;
+}
+
 /* Gives up the oldest request that waits for a page.  SPARES_KERNELS: it is not a kernel's.
    The lock is held.  */
 static void
@@ -245,10 +254,9 @@ limit_waiting (void)
       }
   if (bytes > 2 * (vm_size_t)REQUEST_BYTES_MAX || posix_watch.rights > WAITING_RIGHTS_MANY)
     give_up_oldest (false);
-  /* With few free pages, a true kernel's message can wait for one.  It must not be lost.  */
   else if ((bytes > SHORTAGE_BYTES_MAX || has_old)
            && !posix_touch_is_available (SHORTAGE_PERCENT, 0))
-    give_up_oldest (bytes <= SHORTAGE_BYTES_MAX || !posix_touch_is_free (KEPT_PERCENT));
+    give_up_oldest (bytes <= SHORTAGE_BYTES_MAX || kernels_may_wait ());
   else if (has_old && has_urgent)
     give_up_oldest (true);
 }
@@ -281,26 +289,34 @@ posix_requests_serve (void)
     }
 }
 
-/* Under rpctrace the kernel tells nothing about memory, not even about this stack.  */
-static bool
-is_traced (void)
-{
-  char on_stack = 0;
-
-  return !posix_is_anonymous (&on_stack, sizeof on_stack);
-}
-
-/* Returns false only if a program is known to be a pager of REQUEST's memory.  */
+/* Returns whether no program is a pager of REQUEST's memory.  */
 static bool
 is_anonymous (const mach_msg_header_t *request)
 {
   struct memory memory;
 
-  if (is_traced ())
-    return true;
   for (const char *at = posix_touch_body (request); posix_touch_next (request, &at, &memory);)
     if (!posix_is_anonymous (memory.address, memory.bytes))
       return false;
+  return true;
+}
+
+/* Takes the pages out of REQUEST, if a kernel returns them with it.  Returns whether it does.  */
+static bool
+drop_returned_pages (mach_msg_header_t *request)
+{
+  struct memory memory;
+
+  if (request->msgh_id != ID_MEMORY_OBJECT_DATA_RETURN)
+    return false;
+  for (const char *at = posix_touch_body (request); posix_touch_next (request, &at, &memory);)
+    {
+      char **address = (char **)at - 1;
+
+      vm_deallocate (mach_task_self (), (vm_address_t)memory.address, memory.bytes);
+      ((mach_msg_type_t *)address - 1)->msgt_number = 0;
+      *address = NULL;
+    }
   return true;
 }
 
@@ -310,7 +326,7 @@ wait_for_memory (void *argument)
   struct waiting *own = argument;
   struct touch touch
       = { .request = own->request, .may_wait = true, .is_anonymous = is_anonymous (own->request) };
-  bool good = posix_touch_run (&touch);
+  bool good = posix_touch_run (&touch) || drop_returned_pages (own->request);
 
   pthread_mutex_lock (&posix_watch.lock);
   posix_watch.threads--;
@@ -341,9 +357,8 @@ hand_over (const mach_msg_header_t *request, mach_port_t port)
   if (!own)
     return false;
   pthread_mutex_lock (&posix_watch.lock);
-  /* A true kernel's message waits only for a free page, or for the tracer.  */
   if (posix_watch.threads >= WAITING_MAX)
-    give_up_oldest (!posix_touch_is_free (KEPT_PERCENT) || is_traced ());
+    give_up_oldest (kernels_may_wait ());
   else
     limit_waiting ();
   started = posix_watch.threads < 2 * WAITING_MAX
@@ -397,7 +412,7 @@ keep_here (mach_msg_header_t *request, mach_port_t port)
   struct touch touch = { .request = request };
   struct waiting *own;
 
-  if (!posix_touch_run (&touch))
+  if (!posix_touch_run (&touch) && !drop_returned_pages (request))
     return false;
   while (!(own = copy (request, port)))
     {

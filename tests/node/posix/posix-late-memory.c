@@ -127,7 +127,7 @@ test_follower (mach_msg_id_t id, int count, mach_msg_type_name_t disposition, co
          "waits %d, is answered %d, byte %d", waits, is_answered, byte);
 }
 
-/* The same, but the page never comes.  */
+/* The same, but the page never comes.  The file must not show its older version then.  */
 static void
 test_patience (mach_msg_id_t id, int count, mach_msg_type_name_t disposition, const char *name)
 {
@@ -138,6 +138,8 @@ test_patience (mach_msg_id_t id, int count, mach_msg_type_name_t disposition, co
 
   tell (late.object, id, reply, rights, count);
   check (receive (reply, &answer, ANSWER_MS), name, "no answer");
+  check (fsync (late.fd) == -1 && errno == EIO, "... and the loss of the page is reported",
+         "errno %d", errno);
 }
 
 /* ---- More requests wait for their memory than the server has threads.  */
