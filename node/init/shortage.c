@@ -60,11 +60,12 @@ static vm_size_t memory_bytes; /* of the machine, with those that the kernel use
 static struct
 {
   bool few_are_free, last_are_free, may_stall;
-  vm_size_t missing;   /* bytes by which the available memory is below LAST_PERCENT */
-  bool none_is_large;  /* end_large has found no program to end */
-  unsigned stalled_ms; /* tasks have waited at least so long for a page */
-  vm_size_t kernel;    /* bytes that the kernel uses itself */
-  vm_size_t usual;     /* the same without a sudden growth */
+  bool files_make_room; /* FEW_PERCENT are free, once the kernel has dropped pages of files */
+  vm_size_t missing;    /* bytes by which the available memory is below LAST_PERCENT */
+  bool none_is_large;   /* end_large has found no program to end */
+  unsigned stalled_ms;  /* tasks have waited at least so long for a page */
+  vm_size_t kernel;     /* bytes that the kernel uses itself */
+  vm_size_t usual;      /* the same without a sudden growth */
   /* Bytes in page tables when the shortage began, or when init last ended a program for them.  */
   vm_size_t old_tables;
 } memory;
@@ -86,6 +87,7 @@ look_at_memory (void)
   if (memory.few_are_free && !vm_cache_statistics (mach_task_self (), &files))
     available = ((vm_size_t)now.free_count + (memory.stalled_ms < STALL_MS ? files.cache_count : 0))
                 * vm_page_size;
+  memory.files_make_room = available >= memory_bytes / 100 * FEW_PERCENT;
   memory.last_are_free = available < last;
   memory.missing = memory.last_are_free ? last - available : 0;
   memory.kernel
@@ -95,8 +97,7 @@ look_at_memory (void)
     memory.usual = memory.kernel;
   else
     memory.usual += memory_bytes / USUAL_PER_LOOK;
-  if (!memory.few_are_free || available >= memory_bytes / 100 * FEW_PERCENT
-      || page_table_bytes () < memory.old_tables)
+  if (!memory.few_are_free || memory.files_make_room || page_table_bytes () < memory.old_tables)
     memory.old_tables = page_table_bytes ();
 }
 
@@ -425,7 +426,8 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
 
   if (end_table_maker (tasks, count))
     return true;
-  vm_size_t sum = measure (tasks, count, usage_resident_bytes, bytes);
+  /* Resident sizes include the pages of mapped files.  */
+  vm_size_t sum = memory.files_make_room ? 0 : measure (tasks, count, usage_resident_bytes, bytes);
   if (sum <= much)
     {
       much = memory_bytes / 100 * KERNEL_PERCENT;
