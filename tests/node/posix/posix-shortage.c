@@ -24,13 +24,6 @@ enum {
   INET_MIB_MAX = 48,
 };
 
-static void
-take_all (void)
-{
-  for (;;)
-    take_piece ();
-}
-
 static void *
 make_init_fork (void *unused)
 {
@@ -281,31 +274,6 @@ test_holes_of_inet (void)
          "inet counts the holes between unread datagrams", "status %x", status);
 }
 
-/* The file is as large as the memory, but has only holes.  */
-static void
-test_long_mapping (void)
-{
-  struct sysinfo now;
-  int fd = open ("/tmp/posix-shortage", O_RDONLY | O_CREAT, 0600), status = -1;
-
-  sysinfo (&now);
-  truncate ("/tmp/posix-shortage", now.totalram);
-  unlink ("/tmp/posix-shortage");
-  volatile char *file = mmap (NULL, now.totalram, PROT_READ, MAP_SHARED, fd, 0);
-  if (fork () == 0)
-    {
-      for (size_t at = 0; at < now.totalram; at += PAGE_BYTES)
-        (void)file[at];
-      _exit (0);
-    }
-  wait (&status);
-  check (status == 0, "a program can read a mapping that is as large as the memory", "status %x",
-         status);
-  test_ended (take_all, "a program that takes all memory beside that file's pages is ended");
-  munmap ((void *)file, now.totalram);
-  close (fd);
-}
-
 int
 main (void)
 {
@@ -322,6 +290,5 @@ main (void)
   test_changed_pages (fd);
   test_memory_returns (fd);
   close (fd);
-  test_long_mapping ();
   return check_result ("posix-shortage");
 }

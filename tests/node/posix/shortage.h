@@ -34,6 +34,13 @@ take_piece (void)
 }
 
 static inline void
+take_all (void)
+{
+  for (;;)
+    take_piece ();
+}
+
+static inline void
 take_slowly (void)
 {
   for (;; usleep (SLOWLY_US))
