@@ -29,7 +29,7 @@ netmsg_sources := $(wildcard core/base/*.c core/cache/answers.c core/cache/loan.
 netmsg_stubs := netmsg_user netmsg_server fsys_server fs_user io_user mach_debug/mach_debug
 netmsg_objects := $(netmsg_sources:%.c=$(B)/%.o) $(netmsg_stubs:%=$(B)/mig/%.o)
 rpctrace_sources := $(wildcard core/base/*.c core/wire/*.c core/trace/*.c interpose/*.c rpctrace/*.c) mach/map.c mach/receive.c \
-	mach/workers.c
+	mach/workers.c mach/name_port.c mach/sendable.c
 rpctrace_objects := $(rpctrace_sources:%.c=$(B)/%.o) $(B)/trace/builtin.o $(B)/mig/mach_debug/mach_debug.o
 on_sources := cluster/on.c $(wildcard cluster/hurd/*.c core/base/*.c core/wire/*.c) mach/receive.c
 on_objects := $(on_sources:%.c=$(B)/%.o) $(B)/mig/exec_user.o

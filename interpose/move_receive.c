@@ -8,6 +8,7 @@
 #include "interpose/refill_port.h"
 #include "interpose/stop_task.h"
 #include "mach/send_once.h"
+#include "mach/sendable.h"
 
 #include <mach/notify.h>
 #include <stdint.h>
@@ -57,7 +58,10 @@ drain_port (const struct ports *ports, struct message_queue *queue, struct holde
           || (!adopted && MACH_MSGH_BITS_LOCAL (header->msgh_bits) == MACH_MSG_TYPE_PORT_SEND_ONCE))
         mach_msg_destroy (receiver.buffer);
       else
-        queue_put (queue, header, sender, MACH_PORT_NULL);
+        {
+          sendable_make (receiver.buffer);
+          queue_put (queue, header, sender, MACH_PORT_NULL);
+        }
     }
   receiver_free (&receiver);
   return probed;

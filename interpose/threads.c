@@ -2,6 +2,7 @@
 #include "interpose/threads.h"
 
 #include "interpose/send_message.h"
+#include "mach/sendable.h"
 
 #include <stdlib.h>
 #include <time.h>
@@ -51,6 +52,8 @@ lead (struct interposer *interposer, struct leader *leader)
       ports_clean (&interposer->ports);
       pthread_mutex_unlock (&interposer->lock);
       result = receiver_next (&leader->receiver, interposer->ports.set, 0, 0);
+      if (result == MACH_MSG_SUCCESS)
+        sendable_make (leader->receiver.buffer);
       pthread_mutex_lock (&interposer->lock);
       if (result == MACH_MSG_SUCCESS)
         relay_message (interposer, leader->receiver.buffer);

@@ -7,6 +7,7 @@
 #include "mach/map.h"
 #include "mach/receive.h"
 #include "mach/refuse.h"
+#include "mach/sendable.h"
 #include "mach/unsent.h"
 #include "mach/wait_for_room.h"
 #include "netmsg/limits.h"
@@ -169,6 +170,7 @@ receive (void *argument)
   while (receiver_next (&forwards->receiver, forwards->set, 0, MACH_MSG_TIMEOUT_NONE)
          == MACH_MSG_SUCCESS)
     {
+      sendable_make (forwards->receiver.buffer);
       pthread_mutex_lock (&forwards->lock);
       came (forwards, forwards->receiver.buffer);
       pthread_mutex_unlock (&forwards->lock);

@@ -130,7 +130,7 @@ $(B)/node/root/tests/netmsg-stand-in: tests/node/posix/silent.h \
 $(B)/node/root/tests/netmsg-discard: tests/node/too_much.h $(B)/node/netmsg/core/base/buf.o \
 	$(patsubst %,$(B)/node/netmsg/mach/%.o,give_build lost_memory map proxies receive refuse)
 $(B)/node/root/tests/netmsg-forwards: tests/node/posix/silent.h $(B)/node/netmsg/netmsg/forward.o \
-	$(patsubst %,$(B)/node/netmsg/mach/%.o,map receive refuse wait_for_room workers)
+	$(patsubst %,$(B)/node/netmsg/mach/%.o,map name_port receive refuse sendable wait_for_room workers)
 
 # The lying peer is linked with the engines' sources, to use their internal functions.
 liar_sources := tests/node/rights/liar.c tests/node/rights/liar_link.c $(wildcard core/base/*.c core/link/*.c) \

@@ -2,7 +2,7 @@
 # rpctrace for the node.
 
 rpctrace_sources := $(wildcard rpctrace/*.c interpose/*.c core/base/*.c core/wire/*.c core/trace/*.c) mach/map.c mach/receive.c mach/workers.c \
-	$(B)/trace/builtin.c
+	mach/name_port.c mach/sendable.c $(B)/trace/builtin.c
 rpctrace_objects := $(rpctrace_sources:%.c=$(B)/node/rpctrace/%.o)
 rpctrace_cflags = $(STD) $(NODE_FEW_CALLS) -g -flto -mgeneral-regs-only -fno-strict-aliasing -D_GNU_SOURCE -DALSO_FOR_THE_HURD -I. $(WARN)
 

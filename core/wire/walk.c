@@ -207,6 +207,13 @@ wire_set_address (void *body, const struct wire_item *item, uint64_t address)
   put32 (p + 4, (uint32_t)(address >> 32));
 }
 
+void
+wire_set_empty (void *body, const struct wire_item *item)
+{
+  put32 ((uint8_t *)body + item->offset + 4, 0);
+  wire_set_address (body, item, 0);
+}
+
 uint64_t
 wire_get_address (const void *body, const struct wire_item *item)
 {

@@ -184,6 +184,8 @@ void wire_set_port (void *body, const struct wire_item *item, uint32_t index, ui
 uint32_t wire_get_port (const void *body, const struct wire_item *item, uint32_t index);
 void wire_set_address (void *body, const struct wire_item *item, uint64_t address);
 uint64_t wire_get_address (const void *body, const struct wire_item *item);
+/* Makes the out-of-line ITEM one without elements.  Its memory stays the caller's.  */
+void wire_set_empty (void *body, const struct wire_item *item);
 
 /* Returns the name of right number INDEX of ITEM.  If ITEM is out of line, its address must be
    valid in this task, as in a message from the kernel.  */

@@ -7,6 +7,7 @@
 
 #include "core/base/status.h"
 #include "interpose/claim_task.h"
+#include "mach/sendable.h"
 #include "sim/interpose/coroutines.h"
 #include "sim/interpose/machine.h"
 #include "sim/interpose/messages.h"
@@ -378,6 +379,12 @@ vm_region (mach_port_t task, vm_address_t *address, vm_size_t *bytes, vm_prot_t 
   *inheritance = VM_INHERIT_NONE;
   *object = MACH_PORT_NULL;
   return KERN_SUCCESS;
+}
+
+/* The model has no pagers.  */
+void
+sendable_make (mach_msg_header_t *message)
+{
 }
 
 kern_return_t

@@ -148,6 +148,8 @@ contains "rpctrace does not attach to a task that cannot be stopped" '^rpctrace:
 contains "and the task continues to its end" '^waits: [1-9][0-9]* calls, 0 wrong, 0 waits over$' "$out"
 equal "a killed task's call that waits for a pager does not stop the others" 'silent: goes on' \
 	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-silent write" 2>&1)"
+equal "memory whose pager makes its copies does not stop the tracer" 'silent: goes on' \
+	"$(on 1 "rpctrace -o /tmp/o $t/rpctrace-silent copy" 2>&1)"
 out=$(on 1 ": >/tmp/out; $t/rpctrace-silent send >/tmp/out & await-text waits /tmp/out; rpctrace -p \$!
 	kill -USR1 \$!; wait \$!; cat /tmp/out" 2>&1)
 contains "a task whose message waits for a pager is refused, and continues" 'cannot be stopped: .* goes on$' "$(xargs <<<"$out")"

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* silent write|send: has a thread that thread_abort cannot bring out of the kernel, because it
-   needs a page of a silent pager.
+/* silent write|send|copy: makes the kernel wait for a silent pager.
 
-   With "write", a child's thread is in vm_write.  The child is killed, and
-   the pager lives on.  Then the program prints "silent: goes on".
+   With "write", a child's thread is in vm_write, and thread_abort cannot bring it out.  The child is
+   killed, and the pager lives on.  Then the program prints "silent: goes on".
 
    With "send", the page is a message of the program's own.  The program prints "silent: waits", and
-   then "silent: goes on" after SIGUSR1.  */
-#include "tests/node/posix/silent.h"
+   then "silent: goes on" after SIGUSR1.
 
+   With "copy", the program sends memory of which the kernel makes no further copy without the
+   pager.  Then it prints "silent: goes on".  */
+#include "tests/node/posix/silent.h"
+#include "tests/node/write_request.h"
+
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
@@ -50,6 +54,17 @@ send_until_signal (void)
   mach_port_destroy (mach_task_self (), pager); /* the exit would wait for it */
 }
 
+static void
+send_pagers_copy (void)
+{
+  mach_port_t reply = silent_port (), control;
+  struct message answer;
+
+  ask_write (getdport (open ("/dev/null", O_WRONLY)),
+             map_shared (silent_port (), MEMORY_OBJECT_COPY_CALL, &control), vm_page_size, reply);
+  receive (reply, &answer, SILENT_LIMIT_MS);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -57,6 +72,8 @@ main (int argc, char **argv)
     return 2;
   if (strcmp (argv[1], "send") == 0)
     send_until_signal ();
+  else if (strcmp (argv[1], "copy") == 0)
+    send_pagers_copy ();
   else
     kill_waiting_child ();
   puts ("silent: goes on");
