@@ -12,6 +12,7 @@
 #include "fuzz/machine/memory.h"
 #include "fuzz/machine/ports.h"
 
+#include "node/posix/signal_fault.c"
 #include "node/posix/signal_thread.c"
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);

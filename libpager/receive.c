@@ -282,7 +282,8 @@ libpager_memory_object_data_unlock (libpager_object_t object, mach_port_t contro
 }
 
 /* A program that poses as a kernel can return memory that faults.  The bare node's libports has
-   claimed that memory already, or has taken it out of the message; the Hurd's has not.  A read-only client's data are never used.  */
+   claimed that memory already, or has taken it out of the message; the Hurd's has not.
+   A read-only client's data are never used.  */
 static bool
 may_touch (struct port_info *object, vm_address_t data, vm_size_t bytes)
 {

@@ -182,8 +182,8 @@ bool bridge_discards_memory (struct bridge *bridge);
 
 struct rights *bridge_rights (struct bridge *bridge);
 
-/* Answers `root_wanted` with the send right ROOT, and consumes that right.  ROOT may lead to a proxy
-   port.  Returns what rights_give_root does.  After an error the request is still open.  */
+/* Answers `root_wanted` with the send right ROOT, and consumes that right.  ROOT may lead to a
+   proxy port.  Returns what rights_give_root does.  After an error the request is still open.  */
 enum dr_status bridge_give_root (struct bridge *bridge, uint64_t session, uint64_t request,
                                  mach_port_t root);
 

@@ -367,11 +367,11 @@ void rights_delivered (struct rights *rights, uint64_t now, uint64_t ticket,
 enum dr_status rights_get_root (struct rights *rights, uint64_t now, uint64_t session,
                                 uint64_t *request);
 
-/* Answers ROOT_WANTED.  RIGHT is a LOCAL or PROXY send right and ERROR 0; or RIGHT is NULL and ERROR
-   any other number but RIGHTS_ROOT_GONE, which the peer's driver receives.  On DR_OK the engine
-   owns the user reference of a LOCAL right.  That of a PROXY stays the driver's, and this node
-   becomes the relay.  DR_INVALID: the arguments do not fit, or the port is dead.  DR_LIMIT: the
-   peer holds too many ports.  */
+/* Answers ROOT_WANTED.  RIGHT is a LOCAL or PROXY send right and ERROR 0; or RIGHT is NULL and
+   ERROR any other number but RIGHTS_ROOT_GONE, which the peer's driver receives.  On DR_OK the
+   engine owns the user reference of a LOCAL right.  That of a PROXY stays the driver's, and this
+   node becomes the relay.  DR_INVALID: the arguments do not fit, or the port is dead.  DR_LIMIT:
+   the peer holds too many ports.  */
 enum dr_status rights_give_root (struct rights *rights, uint64_t now, uint64_t session,
                                  uint64_t request, const struct wire_right *right, uint32_t error);
 

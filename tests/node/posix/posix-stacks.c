@@ -251,8 +251,8 @@ stack_end (void)
   return end;
 }
 
-/* Sets a timer with *LEFT_BYTES of stack.  The first alarm wakes the signal thread, which then needs
-   the lock of the timers.  */
+/* Sets a timer with *LEFT_BYTES of stack.  The first alarm wakes the signal thread, which then
+   needs the lock of the timers.  */
 static void *
 alarm_at_stack_end (void *left_bytes)
 {

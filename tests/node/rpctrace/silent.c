@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* silent write|send|copy: makes the kernel wait for a silent pager.
 
-   With "write", a child's thread is in vm_write, and thread_abort cannot bring it out.  The child is
-   killed, and the pager lives on.  Then the program prints "silent: goes on".
+   With "write", a child's thread is in vm_write, and thread_abort cannot bring it out.  The child
+   is killed, and the pager lives on.  Then the program prints "silent: goes on".
 
    With "send", the page is a message of the program's own.  The program prints "silent: waits", and
    then "silent: goes on" after SIGUSR1.
