@@ -25,7 +25,7 @@
    not hold them.  */
 #ifdef RIGHTS_LATE
 #define FIRST_PROXY (UINT32_MAX - 6)
-#define FIRST_NUMBER (UINT64_MAX / 2 - 100)
+#define FIRST_NUMBER (SERIAL_OF_RELAY / 2 - 100) /* handles stay below SERIAL_OF_RELAY */
 #else
 #define FIRST_PROXY 0u
 #define FIRST_NUMBER 0u
