@@ -112,12 +112,16 @@ S_proc_kill_group (mach_port_t port, pid_t group)
 }
 
 void
-process_faulted (mach_port_t port, int signal)
+process_faulted (mach_port_t port, mach_port_t task, int signal)
 {
   struct process *process = process_of_port (port);
 
-  if (process && process->life != LIFE_ZOMBIE)
+  if (!process || process->life == LIFE_ZOMBIE || !MACH_PORT_VALID (task))
+    return;
+  if (task == process->task)
     end_by (process, signal);
+  else
+    end_task (task);
 }
 
 kern_return_t

@@ -22,10 +22,16 @@ die (const char *what, int error)
   exit (1);
 }
 
-/* Returns the signal for the exception in REQUEST.  A program whose file is lost has no code left
-   that could tell it.  */
-static int
-signal_of_fault (const mach_msg_header_t *request)
+static bool
+is_one_send_right (const mach_msg_type_t *type)
+{
+  return type->msgt_name == MACH_MSG_TYPE_PORT_SEND && type->msgt_inline && type->msgt_number == 1;
+}
+
+/* Ends the process whose signal thread has caused the exception REQUEST.  A program whose file is
+   lost has no code left that could tell the signal.  */
+static void
+take_fault (const mach_msg_header_t *request)
 {
   const struct
   {
@@ -36,11 +42,15 @@ signal_of_fault (const mach_msg_header_t *request)
       alignas (uintptr_t) int value;
     } thread, task, exception, code;
   } *fault = (const void *)request;
-  bool is_lost
-      = request->msgh_size >= sizeof *fault && fault->exception.value == EXC_BAD_ACCESS
-        && (fault->code.value == KERN_MEMORY_ERROR || fault->code.value == KERN_MEMORY_FAILURE);
 
-  return is_lost ? HURD_SIGBUS : HURD_SIGSEGV;
+  if (request->msgh_size < sizeof *fault || !(request->msgh_bits & MACH_MSGH_BITS_COMPLEX)
+      || !is_one_send_right (&fault->thread.type) || !is_one_send_right (&fault->task.type))
+    return;
+  bool is_lost
+      = fault->exception.value == EXC_BAD_ACCESS
+        && (fault->code.value == KERN_MEMORY_ERROR || fault->code.value == KERN_MEMORY_FAILURE);
+  process_faulted (request->msgh_local_port, fault->task.value,
+                   is_lost ? HURD_SIGBUS : HURD_SIGSEGV);
 }
 
 /* Ends the process of TASK.  The notification carries a reference to the dead name.  */
@@ -83,7 +93,7 @@ demux (mach_msg_header_t *request, mach_msg_header_t *reply)
     }
   if (request->msgh_id == EXCEPTION_RAISE_ID)
     {
-      process_faulted (request->msgh_local_port, signal_of_fault (request));
+      take_fault (request);
       mach_msg_destroy (request);
       ((mig_reply_header_t *)reply)->RetCode = MIG_NO_REPLY;
       return TRUE;

@@ -235,9 +235,10 @@ void lingering_task_died (mach_port_t task);
 bool lingering_has_program (uint64_t program);
 
 /* ---- life.c */
-/* Ends the process of PORT, as if by SIGNAL.  The kernel has sent PORT a fault of the process's
-   signal thread.  */
-void process_faulted (mach_port_t port, int signal);
+/* Ends the process of PORT, as if by SIGNAL.  The kernel has sent PORT a fault of TASK's signal
+   thread.  A task from before an exec ends alone: it can fault when it loses its memory.  The right
+   TASK stays the caller's.  */
+void process_faulted (mach_port_t port, mach_port_t task, int signal);
 
 /* ---- ending.c */
 /* Starts the thread that ends tasks when no other thread can be made.  False: that has failed.  */
