@@ -60,12 +60,12 @@ static vm_size_t memory_bytes; /* of the machine, with those that the kernel use
 static struct
 {
   bool few_are_free, last_are_free, may_stall;
-  bool files_make_room; /* FEW_PERCENT are free, once the kernel has dropped pages of files */
-  vm_size_t missing;    /* bytes by which the available memory is below LAST_PERCENT */
-  bool none_is_large;   /* end_large has found no program to end */
-  unsigned stalled_ms;  /* tasks have waited at least so long for a page */
-  vm_size_t kernel;     /* bytes that the kernel uses itself */
-  vm_size_t usual;      /* the same without a sudden growth */
+  bool has_many_file_pages; /* they and the free pages together exceed FEW_PERCENT */
+  vm_size_t missing;        /* bytes by which the available memory is below LAST_PERCENT */
+  bool none_is_large;       /* end_large has found no program to end */
+  unsigned stalled_ms;      /* tasks have waited at least so long for a page */
+  vm_size_t kernel;         /* bytes that the kernel uses itself */
+  vm_size_t usual;          /* the same without a sudden growth */
   /* Bytes in page tables when the shortage began, or when init last ended a program for them.  */
   vm_size_t old_tables;
 } memory;
@@ -87,7 +87,7 @@ look_at_memory (void)
   if (memory.few_are_free && !vm_cache_statistics (mach_task_self (), &files))
     available = ((vm_size_t)now.free_count + (memory.stalled_ms < STALL_MS ? files.cache_count : 0))
                 * vm_page_size;
-  memory.files_make_room = available >= memory_bytes / 100 * FEW_PERCENT;
+  memory.has_many_file_pages = available >= memory_bytes / 100 * FEW_PERCENT;
   memory.last_are_free = available < last;
   memory.missing = memory.last_are_free ? last - available : 0;
   memory.kernel
@@ -97,7 +97,7 @@ look_at_memory (void)
     memory.usual = memory.kernel;
   else
     memory.usual += memory_bytes / USUAL_PER_LOOK;
-  if (!memory.few_are_free || memory.files_make_room || page_table_bytes () < memory.old_tables)
+  if (!memory.few_are_free || memory.has_many_file_pages || page_table_bytes () < memory.old_tables)
     memory.old_tables = page_table_bytes ();
 }
 
@@ -145,6 +145,17 @@ static vm_size_t
 kept_bytes (mach_port_t task)
 {
   return errand_run (usage_kept_bytes, task);
+}
+
+/* Returns about how much memory TASK has for itself.  A resident size is quickly known, but
+   includes mapped files.  So a large task is counted exactly if files have many pages.  */
+static vm_size_t
+program_bytes (mach_port_t task)
+{
+  return memory.has_many_file_pages
+                 && usage_possible_bytes (task) > memory_bytes / 100 * LARGE_PERCENT
+             ? kept_bytes (task)
+             : usage_resident_bytes (task);
 }
 
 /* Returns kept_bytes, and a guess for the messages that wait for TASK.  message_bytes can miss
@@ -426,8 +437,7 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
 
   if (end_table_maker (tasks, count))
     return true;
-  /* Resident sizes include the pages of mapped files.  */
-  vm_size_t sum = memory.files_make_room ? 0 : measure (tasks, count, usage_resident_bytes, bytes);
+  vm_size_t sum = measure (tasks, count, program_bytes, bytes);
   if (sum <= much)
     {
       much = memory_bytes / 100 * KERNEL_PERCENT;
