@@ -301,7 +301,7 @@ is_anonymous (const mach_msg_header_t *request)
   return true;
 }
 
-/* Takes the pages out of REQUEST, if a kernel returns them with it.  Returns whether it does.  */
+/* Empties REQUEST if it is a memory_object_data_return.  Returns false for any other request.  */
 static bool
 drop_returned_pages (mach_msg_header_t *request)
 {
@@ -453,6 +453,16 @@ may_have_to_wait (const mach_msg_header_t *request)
          && (is_out_of_turn (request) || posix_touch_next (request, &at, &memory));
 }
 
+/* Refuses REQUEST with ERROR, or takes its returned pages out.  True: the server still gets it.  */
+static bool
+refuse_or_empty (mach_msg_header_t *request, kern_return_t error)
+{
+  if (rights_of (request) <= KERNEL_RIGHTS_MAX && drop_returned_pages (request))
+    return true;
+  refuse (request, error);
+  return false;
+}
+
 /* Touches the memory of REQUEST, puts REQUEST aside, or replaces it by one that was put aside.
    Returns what mach_msg_request_is_here does.  */
 static bool
@@ -468,19 +478,13 @@ fetch_request (mach_msg_header_t *request, mach_port_t port)
       return take_ready (request, port, room);
     }
   if (bytes_of (request) > REQUEST_BYTES_MAX || rights_of (request) > REQUEST_RIGHTS_MAX)
-    {
-      refuse (request, KERN_RESOURCE_SHORTAGE);
-      return false;
-    }
+    return refuse_or_empty (request, KERN_RESOURCE_SHORTAGE);
   if (!waits && !posix_watch.wary_ticks)
     {
       if (posix_touch_run (&touch))
         return true;
       if (!touch.called_back)
-        {
-          refuse (request, error_of (&touch));
-          return false;
-        }
+        return refuse_or_empty (request, error_of (&touch));
     }
   /* The server takes a request for each one that it leaves here, so their number stays small.  */
   bool may_be_kernels = is_for_pager (request) && rights_of (request) <= KERNEL_RIGHTS_MAX;
@@ -491,8 +495,7 @@ fetch_request (mach_msg_header_t *request, mach_port_t port)
   touch = (struct touch){ .request = request };
   if (!waits && posix_touch_run (&touch))
     return true;
-  refuse (request, may_wait && !waits ? error_of (&touch) : KERN_RESOURCE_SHORTAGE);
-  return false;
+  return refuse_or_empty (request, may_wait && !waits ? error_of (&touch) : KERN_RESOURCE_SHORTAGE);
 }
 
 /* A request would keep one of our own ports alive for ever.  Some ports of the kernel would leave

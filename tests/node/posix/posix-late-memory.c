@@ -142,6 +142,29 @@ test_patience (mach_msg_id_t id, int count, mach_msg_type_name_t disposition, co
          "errno %d", errno);
 }
 
+/* The returned page's pager has ended its object, so the server's first touch fails.  */
+static void
+test_faulting_return (void)
+{
+  int fd = new_file (PAGE);
+  mach_port_t object, page_control;
+  char *page = map_silent (silent_port (), &page_control);
+
+  memory_object_destroy (page_control, KERN_MEMORY_ERROR);
+  io_map (getdport (fd), &object, &object);
+  mach_port_t control = take_first_page (object, VM_PROT_DEFAULT);
+  struct item rights[] = { item (MACH_MSG_TYPE_MOVE_RECEIVE, control),
+                           item (MACH_MSG_TYPE_MOVE_RECEIVE, silent_port ()) };
+  mach_port_t reply = silent_port ();
+  struct message answer;
+
+  return_page (object, control, page, MACH_PORT_NULL);
+  tell (object, ID_MEMORY_OBJECT_TERMINATE, reply, rights, 2);
+  receive (reply, &answer, ANSWER_MS);
+  check (fsync (fd) == -1 && errno == EIO, "a returned page that faults is reported as lost",
+         "errno %d", errno);
+}
+
 /* ---- More requests wait for their memory than the server has threads.  */
 
 enum { REQUESTS = 150, WRITE_BYTES = 2 * PAGE };
@@ -251,6 +274,7 @@ test_many_writes (void)
 int
 main (void)
 {
+  test_faulting_return ();
   test_end_of_mapping ();
   test_follower (ID_MEMORY_OBJECT_TERMINATE, 2, MACH_MSG_TYPE_MOVE_RECEIVE,
                  "a kernel's end waits for its returned page");
