@@ -31,8 +31,9 @@ netmsg_objects := $(netmsg_sources:%.c=$(B)/%.o) $(netmsg_stubs:%=$(B)/mig/%.o)
 rpctrace_sources := $(wildcard core/base/*.c core/wire/*.c core/trace/*.c interpose/*.c rpctrace/*.c) mach/map.c mach/receive.c \
 	mach/workers.c mach/name_port.c mach/sendable.c
 rpctrace_objects := $(rpctrace_sources:%.c=$(B)/%.o) $(B)/trace/builtin.o $(B)/mig/mach_debug/mach_debug.o
-on_sources := cluster/on.c $(wildcard cluster/hurd/*.c core/base/*.c core/wire/*.c) mach/receive.c
-on_objects := $(on_sources:%.c=$(B)/%.o) $(B)/mig/exec_user.o
+on_sources := cluster/on.c $(wildcard cluster/hurd/*.c core/base/*.c core/wire/*.c) mach/receive.c \
+	mach/name_port.c mach/sendable.c
+on_objects := $(on_sources:%.c=$(B)/%.o) $(B)/mig/exec_user.o $(B)/mig/mach_debug/mach_debug.o
 
 compile = $(CC) $(STD) $(CFLAGS) $(tuning) -fno-strict-aliasing -D_GNU_SOURCE $(SYSTEM_CPPFLAGS) -I. -I$(B)/mig -Wall
 
@@ -88,7 +89,7 @@ $(B)/trace/builtin.o: $(B)/trace/builtin.c
 
 $(rpctrace_objects): $(B)/mig/mach_debug/mach_debug.h
 $(netmsg_objects): $(netmsg_stubs:%=$(B)/mig/%.h)
-$(on_objects): $(B)/mig/exec_user.h
+$(on_objects): $(B)/mig/exec_user.h $(B)/mig/mach_debug/mach_debug.h
 
 $(B)/%.o: %.c
 	@mkdir -p $(@D)

@@ -2,6 +2,7 @@
 #include "agent.h"
 
 #include "mach/receive.h"
+#include "mach/sendable.h"
 #include "message.h"
 #include "requests.h"
 #include "stand_ins.h"
@@ -96,7 +97,10 @@ run (struct stand_ins *all, pid_t client, mach_port_t proxy, int report)
   closefrom (0); /* the reader of a pipe must not wait for the agent */
   while (all->first != NULL
          && receiver_next (&receiver, all->ports, 0, MACH_MSG_TIMEOUT_NONE) == MACH_MSG_SUCCESS)
-    serve (all, receiver.buffer);
+    {
+      sendable_make (receiver.buffer);
+      serve (all, receiver.buffer);
+    }
 }
 
 mach_port_t
