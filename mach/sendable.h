@@ -2,8 +2,8 @@
 /* Prepares a received message for being sent on.
 
    A pager that has chosen MEMORY_OBJECT_COPY_CALL is also the pager of each copy of its memory.
-   The kernel copies such memory again only when that pager has answered.  So mach_msg could wait
-   for ever, whatever its time limit.  */
+   The kernel makes a copy of such a copy only after that pager has answered.  So mach_msg could
+   wait for ever, whatever its time limit.  */
 #ifndef DR_MACH_SENDABLE_H
 #define DR_MACH_SENDABLE_H
 

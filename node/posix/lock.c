@@ -19,7 +19,7 @@ posix_wait_at_word (const volatile int *word, int value, unsigned ms, int flags)
   kern_return_t result = gsync_wait (mach_task_self (), (vm_address_t)word, (unsigned)value, 0, ms,
                                      flags | (ms ? TIMED : 0));
   if (serves_faults && result == KERN_TIMEDOUT)
-    signal_thread_is_stuck ();
+    signal_thread_serve_faults ();
   return result;
 }
 

@@ -13,12 +13,12 @@ typedef int posix_lock_t;
 
 /* Waits until LOCK is unlocked, and locks it.  */
 void posix_lock (posix_lock_t *lock);
-/* Locks LOCK if it is unlocked.  Returns whether it was.  */
+/* Locks LOCK without waiting.  False: it is locked already.  */
 bool posix_try_lock (posix_lock_t *lock);
 void posix_unlock (posix_lock_t *lock);
 
-/* Calls gsync_wait for a word of this task, and returns its result.  MS 0 is no limit.  FLAGS need
-   not tell that.  The signal thread can get KERN_TIMEDOUT sooner.  */
+/* Calls gsync_wait for a word of this task, and returns its result.  MS 0 is no limit, but the
+   signal thread can get KERN_TIMEDOUT even then.  This function adds the flag for a limit.  */
 kern_return_t posix_wait_at_word (const volatile int *word, int value, unsigned ms, int flags);
 
 #endif

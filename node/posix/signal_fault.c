@@ -74,7 +74,7 @@ report_crash (int signal, long address, const struct i386_thread_state *state)
 /* Makes TARGET run its handler for the fault, or ends the process.  A thread cannot run a handler
    if it faulted IN_SYSTEM: in a system call, or while it was saving its registers.  A child of
    vfork ends by the default action, which its thread takes in place of a handler.
-   False: the signal thread is stuck, and the fault can wait.  */
+   False: the signal thread is stuck, so the fault must be queued again.  */
 static bool
 take_fault (struct posix_thread *target, bool in_system, const siginfo_t *info, long address,
             const struct i386_thread_state *state)

@@ -26,7 +26,7 @@ boolean_t msg_server (mach_msg_header_t *request, mach_msg_header_t *reply);
 static posix_lock_t at_work;
 /* A wake message is under way.  More of them would leave no room for signals in the port.  */
 static bool is_woken;
-static bool is_stuck; /* inside signal_thread_is_stuck */
+static bool is_stuck; /* inside signal_thread_serve_faults */
 
 enum {
   SIGNAL_STACK_BYTES = 32768,
@@ -256,7 +256,7 @@ set_aside (mach_msg_header_t *message)
     memcpy (&aside, message, message->msgh_size);
 }
 
-/* Queues the exception MESSAGE again.  A message by a send-once right needs no room.  */
+/* Queues the exception MESSAGE again.  A send-once right passes the limit of the queue.  */
 static void
 put_back (mach_msg_header_t *message)
 {
@@ -322,7 +322,7 @@ receive (mach_msg_header_t *request, mach_port_t port, long wait_ms)
 }
 
 void
-signal_thread_is_stuck (void)
+signal_thread_serve_faults (void)
 {
   const mach_port_t port = signal_state.exception_port;
   union message request, reply;

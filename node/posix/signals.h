@@ -217,8 +217,8 @@ void posix_signal_entry (void);
    faults anew then, unless it was at a breakpoint.  */
 bool signal_fault_is_aborted (const mach_msg_header_t *message);
 /* Serves an exception as MIG's exc_server does.  IS_STUCK: the signal thread waits for a lock, so
-   no handler can be started.  The result in REPLY is then MIG_NO_REPLY for a fault that needs one,
-   and REQUEST keeps its rights.  */
+   no handler can be started.  If the fault needs a handler, REPLY then has MIG_NO_REPLY, and
+   REQUEST keeps its rights.  */
 bool signal_fault_serve (mach_msg_header_t *request, mach_msg_header_t *reply, bool is_stuck);
 
 /* ---- signal_thread.c */
@@ -229,7 +229,7 @@ void signal_thread_start (void);
 void signal_thread_stays_prompt (void);
 /* Serves the waiting faults that need no handler.  The signal thread calls this while it waits long
    for a lock.  The holder may have faulted, and only the signal thread can end the process.  */
-void signal_thread_is_stuck (void);
+void signal_thread_serve_faults (void);
 /* Between these two calls the signal thread serves nothing, and a fault ends the process.  */
 void signal_thread_pause (void);
 void signal_thread_go_on (void);

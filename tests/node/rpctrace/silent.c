@@ -7,8 +7,8 @@
    With "send", the page is a message of the program's own.  The program prints "silent: waits", and
    then "silent: goes on" after SIGUSR1.
 
-   With "copy", the program sends memory of which the kernel makes no further copy without the
-   pager.  Then it prints "silent: goes on".  */
+   With "copy", the program sends memory whose silent pager has chosen MEMORY_OBJECT_COPY_CALL.
+   Then it prints "silent: goes on".  */
 #include "tests/node/posix/silent.h"
 #include "tests/node/write_request.h"
 
