@@ -147,8 +147,8 @@ kept_bytes (mach_port_t task)
   return errand_run (usage_kept_bytes, task);
 }
 
-/* Returns about how much memory TASK has for itself.  A resident size is quickly known, but
-   includes mapped files.  So a large task is counted exactly if files have many pages.  */
+/* Returns about how much memory TASK uses.  A resident size is quickly known, but includes mapped
+   files.  So if files have many pages, only the anonymous pages of a large task count.  */
 static vm_size_t
 program_bytes (mach_port_t task)
 {
