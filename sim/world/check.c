@@ -172,12 +172,12 @@ check_onces (struct world *w, struct task *t, mk_name name, uid u)
 }
 
 /* A port that outlives a fault still has its no-senders request, or its receiver has got the
-   notification.  An abandoned proxy loses the notification with its other messages.  */
+   notification.  */
 static void
 check_request (struct world *w, struct task *t, mk_name name, uid u)
 {
   struct mk_receive_status status = tasks_status (t, name);
-  if (w->port[u].requested && !status.nsrequest && status.msgcount == 0 && !w->options.abandons)
+  if (w->port[u].requested && !status.nsrequest && status.msgcount == 0)
     world_violate (w, "R3", "port %u has lost its no-senders request, or the notification", u);
 }
 

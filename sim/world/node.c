@@ -67,21 +67,24 @@ node_use_rests (struct node *node, unsigned actions)
 {
   node->rest_after = actions;
 }
+
 void
 node_count_answers (struct node *node)
 {
   node->counts_answers = true;
 }
 
-void
+bool
 node_abandon (struct node *node, uint32_t choice, uint64_t now)
 {
-  if (node->proxies == 0)
-    return;
-  uint32_t number = node->proxy[choice % node->proxies].number;
-  trace (node, "proxy %u abandoned", number);
-  rights_abandon (node->engine, now, number);
+  const struct proxy *proxy = node->proxies > 0 ? &node->proxy[choice % node->proxies] : NULL;
+
+  if (proxy == NULL || proxy->notify != proxy->name)
+    return false;
+  trace (node, "proxy %u abandoned", proxy->number);
+  rights_abandon (node->engine, now, proxy->number);
   node_run (node, now);
+  return true;
 }
 
 struct mk *

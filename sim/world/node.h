@@ -50,8 +50,9 @@ void node_use_regions (struct node *);
 void node_use_rests (struct node *, unsigned actions);
 /* From now on, a reply port's messages count as answers; see rights_answers_go_to.  */
 void node_count_answers (struct node *);
-/* Gives up one proxy, if there is one; see rights_abandon.  Any CHOICE selects one.  */
-void node_abandon (struct node *, uint32_t choice, uint64_t now);
+/* Gives up the proxy that CHOICE selects; see rights_abandon.  False: there is none, or it is an
+   adopted one, which would lose the notifications in its queue.  */
+bool node_abandon (struct node *, uint32_t choice, uint64_t now);
 struct mk *node_kernel (struct node *);
 struct mk_task *node_task (struct node *);
 struct rights *node_engine (struct node *);

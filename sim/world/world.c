@@ -390,10 +390,7 @@ fault (struct world *w)
   if (w->options.memory && world_turn (w, TURN_MEMORY) && world_roll (w, 100) == 0)
     w->allocation_failures = world_roll (w, 3) == 0 ? world_roll (w, 300) : 0;
   if (w->options.abandons && world_turn (w, TURN_ABANDON) && world_roll (w, 200) == 0)
-    {
-      w->faults = true;
-      node_abandon (w->node[a].node, world_roll (w, UINT32_MAX), w->now);
-    }
+    w->faults |= node_abandon (w->node[a].node, world_roll (w, UINT32_MAX), w->now);
   if (w->options.hostile && world_turn (w, TURN_HOSTILE))
     hostile_step (w);
   if (w->options.slow && world_turn (w, TURN_SLOW) && world_roll (w, 100) == 0)
