@@ -62,7 +62,8 @@ send_pagers_copy (void)
 
   ask_write (getdport (open ("/dev/null", O_WRONLY)),
              map_shared (silent_port (), MEMORY_OBJECT_COPY_CALL, &control), vm_page_size, reply);
-  receive (reply, &answer, SILENT_LIMIT_MS);
+  if (!receive (reply, &answer, SILENT_LIMIT_MS))
+    puts ("silent: the write has no answer");
 }
 
 int
