@@ -10,16 +10,13 @@
 
 #include <mach.h>
 
-/* Returns a send right to the memory object of the lowest output between START and *END, or null.
-   Lowers *END to the end of that output.  Give the right to mapped_output_await after that memory
-   is unmapped.  */
-mach_port_t mapped_output_object (unsigned long start, unsigned long *end);
+/* Unmaps the memory from START to UNTIL, which are multiples of the page size.  While *WAITS is
+   true, it waits for each output in there.  A silent server clears *WAITS, or else it would cost
+   its time limit for each of its mappings.  Returns the error of vm_deallocate.  */
+kern_return_t mapped_output_unmap (unsigned long start, unsigned long until, bool *waits);
 
-/* Waits until OBJECT's pager has the pages that the kernel has sent so far, and drops the right.
-   OBJECT may be null.  */
-void mapped_output_await (mach_port_t object);
-
-/* Unmaps all output, and waits for it.  The caller is the only thread, and is about to exit.  */
+/* Unmaps all output and waits for it, until a server is silent.  The caller is the only thread,
+   and is about to exit.  */
 void mapped_output_end (void);
 
 #endif

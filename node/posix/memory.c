@@ -16,7 +16,6 @@
 #include "regions.h"
 #include "remap.h"
 #include "resources.h"
-#include "usage.h"
 #include "mapped_output.h"
 #include "shared.h"
 
@@ -253,23 +252,11 @@ long
 sys_munmap (void *address, size_t length)
 {
   unsigned long start = (unsigned long)address;
+  bool waits = true;
+
   if (start & (POSIX_PAGE_SIZE - 1) || length == 0)
     return -EINVAL;
-  regions_note_change ();
-  usage_before_unmapping (length);
-  const unsigned long until = start + POSIX_PAGE_ROUND (length);
-  int error;
-  do
-    {
-      unsigned long end = until;
-      mach_port_t output = mapped_output_object (start, &end);
-      shared_remove (start, end);
-      error = syscall_vm_deallocate (mach_task_self (), start, end - start);
-      mapped_output_await (output);
-      start = end;
-    }
-  while (!error && start != until);
-  return posix_error (error);
+  return posix_error (mapped_output_unmap (start, start + POSIX_PAGE_ROUND (length), &waits));
 }
 
 long

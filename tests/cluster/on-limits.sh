@@ -119,10 +119,14 @@ on 1 'truncate -s 4M /tmp/output; on node2 /tests/cluster/sweep /tmp/output 4 1 
 cluster switch clear >/dev/null
 contains "a program's mapped output arrives before its exit status" '^wrong 0,' "$(on 1 '/tests/cluster/sweep /tmp/output 4 2')"
 
-# Node 2's netmsg stops, and waits for a pager that is suspended.
-on 1 'settrans -ac /inner /hurd/tmpfs 7M && truncate -s 1M /inner/f' &&
-	on 2 '(/tests/cluster/sweep /n/node1/inner/f 1 1 stay &) | read _' || bail_out "node 2 has changed pages"
+on 1 'settrans -ac /inner /hurd/tmpfs 7M && truncate -s 1M /inner/f' || bail_out "node 1 has a second disk"
 pager=$(on 1 ps | awk '/tmpfs 7M/ { print $1 }')
+on 1 "$await; (await mapped; kill -STOP $pager) | (on node2 /tests/cluster/mappings /inner/f >mapped; echo \$? >exited) 2>&1 &"
+passes "an exit waits for a silent server only once, not for each mapping" within 100 prints 1 'cat /tmp/exited' 0
+on 1 "kill -CONT $pager"
+
+# Node 2's netmsg stops, and waits for a pager that is suspended.
+on 2 '(/tests/cluster/sweep /n/node1/inner/f 1 1 stay &) | read _' || bail_out "node 2 has changed pages"
 on 1 "kill -STOP $pager" && on 2 '(netmsg stop; echo $? >/tmp/stop) >/dev/null 2>&1 & sleep 2' || bail_out "node 2 stops"
 contains "a node that stops refuses new programs" '^on: node2: the node is down' "$(on 1 60 'on node2 true 2>&1')"
 on 2 '(netmsg -s /; echo $? >/tmp/start) >/dev/null 2>&1 &'
