@@ -90,6 +90,7 @@ static const struct
   { "/proc/self/environ has the environment",
     "[ \"$(env -i A=1 B=2 /bin/cat /proc/self/environ | tr '\\0' ,)\" = A=1,B=2, ]" },
   { "/proc/self/mounts has the mounts", "cmp /proc/self/mounts /proc/mounts" },
+  { "/etc/mtab has the mounts", "cmp /etc/mtab /proc/mounts" },
   { "/proc/self/cwd is a link to the current directory",
     "[ -L /proc/self/cwd ] && [ $(readlink /proc/self/cwd) = /tmp/commands ] && "
     "[ /proc/$$/cwd -ef . ] && [ $(realpath /proc/self/cwd/b) = /tmp/commands/b ]" },
