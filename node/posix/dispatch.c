@@ -91,6 +91,7 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
     signals_take (NULL);
   do
     {
+      signal_state.latest_caller = self;
       posix_call_begin (self, restarts++);
       const unsigned urgent_before = self->urgent_signals;
       bool is_cancelled = cancel && *cancel;

@@ -22,6 +22,7 @@ static struct posix_thread *threads;
    alone: the faulting thread may hold musl's.  No other lock is taken under it.  */
 static posix_lock_t links_lock;
 static bool is_given_up; /* a taker has blocked its signal since signal_hand_on last looked */
+static struct posix_thread *last_computing; /* see find_computing; it may have ended */
 
 static void replace_takers (const struct posix_thread *ended);
 
@@ -129,19 +130,17 @@ signal_ending_vforked (void)
                                                  : 0;
 }
 
-/* Finds the thread for SIGNAL: one that waits for it in sigwait, else the oldest thread that does
-   not block it.  Programs rely on the main thread's part in this, as Linux has it.  But the signals
-   of processor time prefer a thread that computes.  */
+/* Finds the thread for SIGNAL: one that waits for it in sigwait, else PREFERRED, else the oldest
+   thread that does not block it.  Programs rely on the main thread's part in this, as Linux has it.
+   PREFERRED may be NULL.  */
 static struct posix_thread *
-find_taker (int signal)
+find_taker (int signal, struct posix_thread *preferred)
 {
   for (struct posix_thread *at = threads; at; at = at->next)
     if (at->awaited_signals & SIGNAL_BIT (signal))
       return at;
-  if (signal == SIGPROF || signal == SIGVTALRM)
-    for (struct posix_thread *at = threads; at; at = at->next)
-      if (!at->in_system && !(at->blocked_signals & SIGNAL_BIT (signal)))
-        return at;
+  if (preferred && !(preferred->blocked_signals & SIGNAL_BIT (signal)))
+    return preferred;
   for (struct posix_thread *at = threads; at; at = at->next)
     if (!(at->blocked_signals & SIGNAL_BIT (signal)))
       return at;
@@ -173,7 +172,7 @@ choose_taker (int signal)
   do
     {
       note_taker (signal, NULL);
-      taker = find_taker (signal);
+      taker = find_taker (signal, NULL);
       note_taker (signal, taker);
     }
   while (taker && refuses (taker, signal));
@@ -236,16 +235,17 @@ note_stamp (uint64_t stamp, int signal)
   signal_state.stamped = SIGNAL_BIT (signal);
 }
 
-/* Posts a signal.  The caller holds the lock of the thread list.  */
+/* Posts a signal for the thread TARGET, or for the process if TARGET is NULL.  PREFERRED is for
+   find_taker.  The caller holds the lock of the thread list.  */
 static long
-post_locked (const siginfo_t *info, struct posix_thread *target)
+post_locked (const siginfo_t *info, struct posix_thread *target, struct posix_thread *preferred)
 {
   const unsigned long bit = SIGNAL_BIT (info->si_signo);
   const bool from_outside = posix_self ()->thread == signal_state.thread;
   const bool vforked = posix_process.vforked != MACH_PORT_NULL;
   const uint64_t stamp = from_outside ? signal_stamp (info) : 0;
   enum verdict verdict = VERDICT_HANDLE;
-  struct posix_thread *taker = target ? target : find_taker (info->si_signo);
+  struct posix_thread *taker = target ? target : find_taker (info->si_signo, preferred);
   enum signal_posted posted;
 
   if (stamp && stamp == signal_state.stamp)
@@ -315,16 +315,53 @@ post_locked (const siginfo_t *info, struct posix_thread *target)
   return 0;
 }
 
-long
-signal_post (const siginfo_t *info)
+/* Returns a thread that uses the processor and does not block SIGNAL, or NULL.  The threads outside
+   system calls take turns, so a profiler sees all of them.  Without such a thread, the latest
+   caller of the system has probably used the time.  */
+static struct posix_thread *
+find_computing (int signal)
+{
+  struct posix_thread *first = NULL, *caller = NULL;
+  bool is_behind_last = false;
+
+  for (struct posix_thread *at = threads; at; at = at->next)
+    {
+      if (!(at->blocked_signals & SIGNAL_BIT (signal)))
+        {
+          if (!at->in_system && is_behind_last)
+            return last_computing = at;
+          if (!at->in_system && !first)
+            first = at;
+          if (at == signal_state.latest_caller)
+            caller = at;
+        }
+      is_behind_last |= at == last_computing;
+    }
+  return last_computing = first ? first : caller;
+}
+
+static long
+post_for_process (const siginfo_t *info, bool is_for_time)
 {
   long result;
 
   __tl_lock ();
-  result = post_locked (info, NULL);
+  result = post_locked (info, NULL, is_for_time ? find_computing (info->si_signo) : NULL);
   __tl_unlock ();
   signalfd_tell (SIGNAL_BIT (info->si_signo), 0);
   return result;
+}
+
+long
+signal_post (const siginfo_t *info)
+{
+  return post_for_process (info, false);
+}
+
+long
+signal_post_computing (const siginfo_t *info)
+{
+  return post_for_process (info, true);
 }
 
 struct posix_thread *
@@ -374,7 +411,7 @@ signal_post_thread (int tid, const siginfo_t *info)
 
   __tl_lock ();
   target = signal_thread_of_tid (tid);
-  result = !target ? -ESRCH : info ? post_locked (info, target) : 0;
+  result = !target ? -ESRCH : info ? post_locked (info, target, NULL) : 0;
   pending = target ? target->pending_signals : 0;
   __tl_unlock ();
   if (info)

@@ -63,6 +63,13 @@ timer_now_ns (const struct timer *timer)
   return timer->thread ? usage_of_thread_ns (timer->thread) : now_ns (timer->runs_on);
 }
 
+static bool
+counts_processor_time (const struct timer *timer)
+{
+  return timer->clock == CLOCK_PROCESS_CPUTIME_ID || timer->clock == CLOCK_OF_USER_TIME
+         || timer->thread;
+}
+
 static void
 set_next (struct timer *timer, long next_ns)
 {
@@ -91,9 +98,7 @@ signal_timers_wait_ms (void)
 
         if (timer->runs_on == CLOCK_REALTIME && left_ms > REALTIME_WAIT_MS_MAX)
           left_ms = REALTIME_WAIT_MS_MAX;
-        if ((timer->clock == CLOCK_PROCESS_CPUTIME_ID || timer->clock == CLOCK_OF_USER_TIME
-             || timer->thread)
-            && left_ms < POSIX_TICK_NS / NS_PER_MS)
+        if (counts_processor_time (timer) && left_ms < POSIX_TICK_NS / NS_PER_MS)
           left_ms = POSIX_TICK_NS / NS_PER_MS; /* the process may not get the whole processor */
         if (left_ms < 1 && timer->interval_ns && timer->interval_ns < NS_PER_MS)
           left_ms = 1; /* such a timer is always due */
@@ -162,7 +167,7 @@ signal_timers_ring (void)
   for (struct timer *timer = timers; armed && timer < timers + TIMERS_MAX; timer++)
     {
       siginfo_t info;
-      bool due;
+      bool due, is_for_time;
       int thread;
       long now;
 
@@ -171,6 +176,7 @@ signal_timers_ring (void)
       due = timer->next_ns && now >= timer->next_ns && expire (timer, now, &info);
       is_ringing |= due;
       thread = timer->event.notify == SIGEV_THREAD_ID ? timer->event.thread : 0;
+      is_for_time = counts_processor_time (timer);
       posix_unlock (&signal_state.lock);
       if (due && info.si_signo == SIGCONT)
         signal_continue_process (0);
@@ -178,6 +184,8 @@ signal_timers_ring (void)
         signal_batch_begin ();
       if (due && thread)
         signal_post_thread (thread, &info);
+      else if (due && is_for_time)
+        signal_post_computing (&info);
       else if (due)
         signal_post (&info);
     }

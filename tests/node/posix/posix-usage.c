@@ -10,6 +10,7 @@
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/signalfd.h>
+#include <sys/stat.h>
 #include <sys/time.h>
 #include <sys/times.h>
 #include <sys/wait.h>
@@ -360,6 +361,67 @@ test_computing_thread (void)
   check (rounding == FE_UPWARD, "a-thread-inherits-the-rounding", "%#x", rounding);
 }
 
+static __thread volatile int samples;
+
+static void
+count_sample (int signal)
+{
+  samples++;
+}
+
+/* Works until it has enough samples, or for 5 s.  With a PATH, it works in system calls.  Returns
+   non-null if it got the samples.  */
+static void *
+work_until_sampled (void *path)
+{
+  const long until_ms = clock_ms (CLOCK_MONOTONIC) + 5000;
+  struct stat status;
+
+  while (samples < 10 && clock_ms (CLOCK_MONOTONIC) < until_ms)
+    if (path)
+      stat (path, &status);
+    else
+      for (volatile int i = 0; i < 1000000; i++)
+        continue;
+  return (void *)(long)(samples >= 10);
+}
+
+/* Lets a timer of processor time ring while COUNT threads work.  Returns the main thread's number
+   of samples, or -1 if a worker got too few.  */
+static int
+sample_workers (int count, char *path)
+{
+  const struct timespec period = { 0, 10000000 };
+  pthread_t workers[2];
+  bool all = true;
+  timer_t timer;
+  void *sampled;
+
+  signal (SIGALRM, count_sample);
+  timer_create (CLOCK_PROCESS_CPUTIME_ID, NULL, &timer);
+  samples = 0;
+  for (int i = 0; i < count; i++)
+    pthread_create (&workers[i], NULL, work_until_sampled, path);
+  timer_settime (timer, 0, &(struct itimerspec){ period, period }, NULL);
+  for (int i = 0; i < count; i++)
+    all &= pthread_join (workers[i], &sampled) == 0 && sampled;
+  timer_delete (timer);
+  return all ? samples : -1;
+}
+
+/* The main thread can get a sample when it starts or joins a worker.  */
+static void
+test_sampled_threads (void)
+{
+  int idle = sample_workers (2, NULL);
+
+  check (idle >= 0 && idle < 5, "a timer of processor time samples each thread that computes",
+         "%d samples of the main thread", idle);
+  idle = sample_workers (1, "/bin/sh");
+  check (idle >= 0 && idle < 5, "... and one that works in system calls",
+         "%d samples of the main thread", idle);
+}
+
 static void
 test_freed_memory (void)
 {
@@ -461,6 +523,7 @@ main (int argc, char **argv)
   test_fast_timer ();
   test_thread_timer_under_signals ();
   test_computing_thread ();
+  test_sampled_threads ();
   test_virtual_timer ();
   test_memory ();
   test_freed_memory ();
