@@ -135,7 +135,8 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
         last_sender_went (object);
       return false;
     }
-  if (request->msgh_id >= MACH_NOTIFY_FIRST && request->msgh_id <= MACH_NOTIFY_LAST)
+  if ((request->msgh_id >= MACH_NOTIFY_FIRST && request->msgh_id <= MACH_NOTIFY_LAST)
+      || objects_take_marker (request))
     return false;
   const struct user *user = user_of (request->msgh_local_port);
   const struct socket *end = user && user->socket->end ? user->socket : NULL;

@@ -4,6 +4,7 @@
 #include <hurd_abi.h>
 
 #include "limits.h"
+#include "mach/ending_ports.h"
 #include "objects.h"
 #include "socket.h"
 
@@ -11,6 +12,7 @@ enum { TABLE_SIZE = 256 }; /* a power of two, because port names are small conse
 
 static struct object *table[TABLE_SIZE];
 static mach_port_t receive_set;
+static struct ending_ports ending_ports; /* of that set */
 
 error_t
 objects_open (void)
@@ -32,6 +34,7 @@ object_make (struct object *object, enum object_kind kind, bool restricted)
   object->restricted = restricted;
   if (!socket_claim (restricted, PFLOCAL_PORT_BYTES))
     return HURD_ENFILE;
+  ending_ports_make_room (&ending_ports);
   error_t error = mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &object->port);
   if (!error)
     {
@@ -59,9 +62,15 @@ object_destroy (struct object *object)
       link = &(*link)->next;
     }
   *link = object->next;
-  mach_port_mod_refs (mach_task_self (), object->port, MACH_PORT_RIGHT_RECEIVE, -1);
+  ending_ports_add (&ending_ports, object->port);
   object->port = MACH_PORT_NULL;
   socket_release (object->restricted, PFLOCAL_PORT_BYTES);
+}
+
+bool
+objects_take_marker (const mach_msg_header_t *message)
+{
+  return ending_ports_take (&ending_ports, message);
 }
 
 struct object *

@@ -23,6 +23,8 @@ error_t objects_open (void);
 mach_port_t objects_receive_set (void);
 error_t object_make (struct object *object, enum object_kind kind, bool restricted);
 void object_destroy (struct object *object); /* destroys the port; the memory stays the caller's */
+/* See ending_ports_take.  */
+bool objects_take_marker (const mach_msg_header_t *message);
 struct object *object_find (mach_port_t port);
 void objects_for_each (void (*visit) (struct object *object));
 /* Returns whether OBJECT's no-senders notification, which has come, is true.  */

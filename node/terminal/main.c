@@ -57,7 +57,8 @@ notified (mach_msg_header_t *request)
 static boolean_t
 demux (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
-  if (notified (request) || device_demux (request))
+  if (ending_ports_take (&server.ending_ports, request) || notified (request)
+      || device_demux (request))
     {
       ((mig_reply_header_t *)reply)->RetCode = MIG_NO_REPLY;
       return TRUE;

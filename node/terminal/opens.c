@@ -87,6 +87,7 @@ open_make (const struct open *wanted, mach_port_t *port)
       free (open);
       return HURD_ENFILE;
     }
+  ending_ports_make_room (&server.ending_ports);
   if (make_receive_right (&open->port))
     {
       uncount_open (open->user);
@@ -161,6 +162,6 @@ open_drop (struct open *open)
     pty_closed (open);
   if (MACH_PORT_VALID (open->parent) && !is_kept (open->parent))
     mach_port_deallocate (mach_task_self (), open->parent);
-  mach_port_mod_refs (mach_task_self (), open->port, MACH_PORT_RIGHT_RECEIVE, -1);
+  ending_ports_add (&server.ending_ports, open->port);
   free (open);
 }

@@ -16,7 +16,7 @@ $(terminal_build)/%_server.c $(terminal_build)/%_server.h &: $(wildcard node/ter
 	MIGFLAGS="-DSERVERPREFIX=S_" tools/mig server $(or $(terminal_defs_$*),node/terminal/$*.defs) \
 		$(terminal_build)/$*_server.c $(terminal_build)/$*_server.h
 
-$(terminal_objects): $(terminal_build)/%.o: node/terminal/%.c $(wildcard node/terminal/*.h node/posix/*.h node/posix/include/*.h) \
+$(terminal_objects): $(terminal_build)/%.o: node/terminal/%.c $(wildcard node/terminal/*.h mach/*.h node/posix/*.h node/posix/include/*.h) \
 		$(terminal_stubs:%=$(terminal_build)/%_server.h) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	$(NODE_CC) $(terminal_flags) $(WARN) -c -o $@ $<
 

@@ -14,6 +14,7 @@
 #include <sys/ioctl.h>
 #include <hurd/hurd_types.h>
 #include "limits.h"
+#include "mach/ending_ports.h"
 #include "line.h"
 
 struct open;
@@ -42,9 +43,10 @@ struct terminal
 struct server
 {
   mach_port_t port_set;
-  mach_port_t control;    /* the translator's control port */
-  mach_port_t input_port; /* the input thread reports here that there is input */
-  bool has_ptys;          /* this process serves /dev/pts, not the console */
+  struct ending_ports ending_ports; /* of that set */
+  mach_port_t control;              /* the translator's control port */
+  mach_port_t input_port;           /* the input thread reports here that there is input */
+  bool has_ptys;                    /* this process serves /dev/pts, not the console */
   struct terminal *terminals;
   struct terminal *touched; /* the one that the current request is about, or NULL */
 };

@@ -49,6 +49,7 @@ object_make (struct object *object, enum object_kind kind, bool no_senders)
   mach_port_t task = mach_task_self ();
   if (!heap_claim_reserve (TMPFS_PORT_BYTES))
     return HURD_ENFILE;
+  ending_ports_make_room (&server.ending_ports);
   object->kind = kind;
   object->serial = mach_port_new_serial ();
   error_t error = mach_port_allocate (task, MACH_PORT_RIGHT_RECEIVE, &object->port);
@@ -81,7 +82,7 @@ object_destroy (struct object *object)
   *link = object->next;
   server.objects--;
   heap_release (TMPFS_PORT_BYTES);
-  mach_port_mod_refs (mach_task_self (), object->port, MACH_PORT_RIGHT_RECEIVE, -1);
+  ending_ports_add (&server.ending_ports, object->port);
   object->port = MACH_PORT_NULL;
 }
 

@@ -14,6 +14,7 @@
 
 #include "access.h"
 #include "limits.h"
+#include "mach/ending_ports.h"
 #include "mach/refer_port.h"
 #include "store.h"
 
@@ -102,6 +103,7 @@ struct server
 {
   struct store store;
   mach_port_t receive_set;
+  struct ending_ports ending_ports; /* of that set */
   mach_port_t notify_port;
   struct object *control;
   mach_port_t identity;  /* identifies the file system; null until somebody asks */

@@ -40,7 +40,7 @@ $(tmpfs_engine:%=$(tmpfs_dir)/%.o): $(tmpfs_dir)/%.o: %.c $(wildcard core/cache/
 $(tmpfs_dir)/%_S.o: $(tmpfs_dir)/%_S.c $(wildcard node/tmpfs/*.h) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	$(NODE_CC) $(tmpfs_cflags) -DMIG_EOPNOTSUPP=0x4000002d -w -c -o $@ $<
 
-$(tmpfs_dir)/%.o: node/tmpfs/%.c $(wildcard node/tmpfs/*.h core/cache/*.h) $(tmpfs_dir)/promise_notify.h node/posix/include/hurd_abi.h $(tmpfs_stubs:%=$(tmpfs_dir)/%.h) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
+$(tmpfs_dir)/%.o: node/tmpfs/%.c $(wildcard node/tmpfs/*.h core/cache/*.h mach/*.h) $(tmpfs_dir)/promise_notify.h node/posix/include/hurd_abi.h $(tmpfs_stubs:%=$(tmpfs_dir)/%.h) $$(NODE_HEADERS) $$(NODE_HURD_HEADERS)
 	@mkdir -p $(@D)
 	$(NODE_CC) $(tmpfs_cflags) -c -o $@ $<
 

@@ -182,6 +182,8 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
   struct object *object = object_of (request);
   cache_begin_request ();
+  if (ending_ports_take (&server.ending_ports, request))
+    return false;
   if (request->msgh_id >= MACH_NOTIFY_FIRST && request->msgh_id <= MACH_NOTIFY_LAST)
     {
       if (object)
