@@ -7,6 +7,7 @@
 
 #include <hurd.h>
 #include <hurd/process_identity.h>
+#include <request_limit.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -64,7 +65,7 @@ peek (task_t task, vm_address_t address, void *buffer, size_t size)
 }
 
 /* Reads the arguments into COMMAND, which stays as it is if there are none.  A process can have
-   memory that nobody provides, or be on a silent machine.  Then this call never returns.  */
+   a pager that lets vm_read wait in the kernel.  Then this call never returns.  */
 static void
 read_arguments (process_t process, task_t task, char *command)
 {
@@ -112,12 +113,13 @@ name_program (process_t proc, struct process_facts *facts)
 
 enum {
   STALLED_MS = 100, /* if no process is done for so long, one more thread helps */
-  READERS_MAX = 64, /* threads that look at tasks; more processes are listed by their names only */
+  READERS_MAX = 64, /* threads of one kind; further processes lack that kind of facts */
   FAR_THREADS = 4,  /* begin with the processes of another node */
 };
 
-/* Of the whole program: threads that were left behind still count.  */
-static unsigned readers;
+/* Threads of the whole program that ask tasks, and that read arguments.  Those that were left
+   behind still count.  */
+static unsigned task_readers, argument_readers;
 
 /* A node on which processes of the listing run.  */
 struct site
@@ -134,6 +136,7 @@ struct listing
   pthread_mutex_t lock;
   pthread_cond_t answered;
   process_t proc;
+  unsigned patience_ms;
   unsigned done; /* processes */
   unsigned threads;
   bool abandoned; /* the last thread frees the listing */
@@ -168,20 +171,28 @@ look (struct site *site, unsigned index, struct process_facts facts)
   process_t process = MACH_PORT_NULL, proc = site->listing->proc;
   task_t task = MACH_PORT_NULL;
 
+  /* The task may be any port, whose owner never answers.  The thread outlasts its listing, because
+     mark_silent looks for it.  */
+  posix_limit_all_requests (2 * site->listing->patience_ms);
   if (proc_pid2proc (proc, facts.pid, &process) == 0 && proc_pid2task (proc, facts.pid, &task) == 0
       && MACH_PORT_VALID (task))
     {
-      /* The task may be any port, whose owner never answers.  */
-      if (__atomic_add_fetch (&readers, 1, __ATOMIC_RELAXED) <= READERS_MAX)
+      if (__atomic_add_fetch (&task_readers, 1, __ATOMIC_RELAXED) <= READERS_MAX)
         {
           look_at_task (task, &facts);
           name_program (proc, &facts); /* its node has answered */
           store (site, index, &facts);
-          read_arguments (process, task, facts.command);
-          store (site, index, &facts);
         }
-      __atomic_sub_fetch (&readers, 1, __ATOMIC_RELAXED);
+      __atomic_sub_fetch (&task_readers, 1, __ATOMIC_RELAXED);
     }
+  if (facts.threads > 0)
+    {
+      if (__atomic_add_fetch (&argument_readers, 1, __ATOMIC_RELAXED) <= READERS_MAX)
+        read_arguments (process, task, facts.command);
+      __atomic_sub_fetch (&argument_readers, 1, __ATOMIC_RELAXED);
+      store (site, index, &facts);
+    }
+  posix_limit_all_requests (0);
   if (MACH_PORT_VALID (process))
     mach_port_deallocate (mach_task_self (), process);
   if (MACH_PORT_VALID (task))
@@ -315,11 +326,11 @@ now_ms (void)
   return now.tv_sec * 1000ll + now.tv_nsec / 1000000;
 }
 
-/* Waits until all processes are done, but at most PATIENCE_MS.  Called with the lock held.  */
+/* Waits until all processes are done, or the patience is over.  Called with the lock held.  */
 static void
-wait_for_all (struct listing *listing, unsigned patience_ms)
+wait_for_all (struct listing *listing)
 {
-  int64_t end_ms = now_ms () + patience_ms;
+  int64_t end_ms = now_ms () + listing->patience_ms;
 
   while (listing->done < listing->count && listing->threads > 0 && now_ms () < end_ms)
     {
@@ -334,7 +345,7 @@ wait_for_all (struct listing *listing, unsigned patience_ms)
 }
 
 static struct listing *
-make_listing (process_t proc, unsigned count)
+make_listing (process_t proc, unsigned count, unsigned patience_ms)
 {
   struct listing *listing = calloc (1, sizeof *listing + count * sizeof listing->facts[0]);
 
@@ -348,6 +359,7 @@ make_listing (process_t proc, unsigned count)
   refer_port (proc);
   listing->proc = proc;
   listing->count = count;
+  listing->patience_ms = patience_ms;
   return listing;
 }
 
@@ -368,14 +380,14 @@ processes_look (process_t proc, bool (*wanted) (pid_t), unsigned patience_ms,
   for (unsigned i = 0; i < pid_count; i++)
     if (wanted == NULL || wanted (pids[i]))
       pids[kept++] = pids[i];
-  listing = make_listing (proc, kept);
+  listing = make_listing (proc, kept, patience_ms);
   if (listing == NULL || vm_allocate (mach_task_self (), &copy, kept * sizeof **facts, TRUE))
     error = NO_MEMORY;
   if (error == 0)
     {
       pthread_mutex_lock (&listing->lock);
       look_at_all (listing, pids);
-      wait_for_all (listing, patience_ms);
+      wait_for_all (listing);
       mark_silent (listing);
       memcpy ((void *)copy, listing->facts, kept * sizeof **facts);
       listing->abandoned = true;

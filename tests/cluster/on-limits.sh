@@ -54,6 +54,13 @@ equal "a false kernel does not block a server of node 2" 'answered' \
 equal "one machine's false kernels keep no other machine from mapping a file" 'answered text shared' "$(on 1 90 "$await"'
 	echo shared >crowded; /tests/cluster/false-kernel --crowd crowded >crowd & await crowd; cat crowd
 	on node2 /tests/cluster/raw-lookup map /tmp crowded; kill $!' | xargs)"
+spread_threads() { on 2 'ps | awk "\$NF == \"/hurd/spread\" && \$(NF - 1) == \"node2\" { print \$4 }"'; }
+has_few_threads() { [ "$(spread_threads)" -lt $((before + 4)) ]; }
+before=$(spread_threads)
+on 2 '(/tests/cluster/silent-arguments &) | read _' && on 1 60 'for i in $(seq 8); do ps >/dev/null; done' ||
+	bail_out "node 1 lists a process whose arguments never come"
+passes "arguments that never come keep no threads of the server for ps" within 15 has_few_threads
+on 2 'killall silent-arguments'
 
 # Changes a byte of a program, and runs it on node 2.
 run_changed() # OFFSET
