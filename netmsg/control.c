@@ -352,14 +352,15 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
 
   refuse_crowd (request, REQUEST_RIGHTS_MAX);
   request_begin (request, reply);
+  if (!request_is_sound (request))
+    return FALSE;
   if (request->msgh_id == IO_STAT)
     {
       forward_to_underlying (request);
       ((mig_reply_header_t *)reply)->RetCode = MIG_NO_REPLY;
       return TRUE;
     }
-  if (!request_is_sound (request)
-      || (!netmsg_server (request, reply) && !fsys_server (request, reply)))
+  if (!netmsg_server (request, reply) && !fsys_server (request, reply))
     return FALSE;
   if (ends && ((mig_reply_header_t *)reply)->RetCode == KERN_SUCCESS)
     stop ((mig_reply_header_t *)reply);
