@@ -3,6 +3,7 @@
 #include "file_cache.h"
 
 #include "file_cache_internal.h"
+#include "mach/sendable.h"
 #include "service.h"
 
 #include <hurd/hurd_types.h>
@@ -459,6 +460,8 @@ file_cache_finish (struct file_caches *caches, struct pending *pending, mach_msg
   if (MACH_PORT_VALID (message->msgh_remote_port)) /* an honest answer has no reply right */
     mach_port_deallocate (mach_task_self (), message->msgh_remote_port);
   message->msgh_local_port = message->msgh_remote_port = MACH_PORT_NULL;
+  if (pending->kind != PENDING_CONTENTS) /* other answers go on to their askers */
+    sendable_make (message);
   if (pending->kind == PENDING_BEGIN)
     finish_begin (caches, cache, message);
   else if (pending->kind == PENDING_LOAN)

@@ -101,13 +101,14 @@ $(B)/node/root/tests/cluster/litter: tests/node/rights/litter.c
 $(B)/node/root/tests/cluster/crowded: tests/node/rights/crowded.c tests/node/rights/message.c
 $(B)/node/root/tests/cluster/round-trips: tests/node/rights/round-trips.c tests/node/rights/message.c
 $(B)/node/root/tests/cluster/precious: $(patsubst %,tests/node/rights/%.c,precious steps message)
+$(B)/node/root/tests/cluster/copied-answer: $(patsubst %,tests/node/rights/%.c,copied-answer paged steps message)
 $(B)/node/root/tests/cluster/unread: $(patsubst %,tests/node/rights/%.c,unread hand_pager steps message) \
 	mach/memory.c $(wildcard core/base/*.c)
 $(B)/node/root/tests/cluster/page-lists: $(patsubst %,tests/node/rights/%.c,page-lists steps message paged) \
 	$(patsubst %,mach/%.c,controls lost_memory name_port object_pages ranges flush map workers) tests/node/clock.h
 $(B)/node/root/tests/cluster/page-lists: private link_options := -Wl,--wrap=name_port_pages
 rights_tests := $(addprefix $(B)/node/root/tests/cluster/,box rights-test raw-lookup mirror crowded round-trips \
-	precious unread page-lists wanderer litter)
+	precious unread page-lists wanderer litter copied-answer)
 $(rights_tests): $(wildcard tests/node/rights/*.h) $(B)/node/sysroot/lib/libc.a
 	@mkdir -p $(@D)
 	$(B)/node/cc $(STD) -O2 -g -D_GNU_SOURCE -I. $(WARN) $(link_options) -o $@ $(filter %.c,$^)

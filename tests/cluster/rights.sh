@@ -40,6 +40,11 @@ run_rights 'a slow network' 60 '/n1/box /n3/box a_ring_between'
 cluster switch clear >/dev/null
 contains "wired pages and objects too large for a list hold up no flush" passed \
 	"$(on 2 /tests/cluster/page-lists)"
+on 1 'mkdir /plain && settrans -a /plain /hurd/tmpfs --no-promises && netmsg -s /plain &&
+	{ /tests/cluster/box /plain/box >/tmp/box.log 2>&1 & }' && on 2 'mkdir /plain && settrans -a /plain netmsg node1' &&
+	within 10 on 2 'ls /plain; ! ls /plain/box 2>&1 | grep -q "No such file"' || bail_out "node 2 has a cache that lives by notices"
+equal "a pager of copies cannot stop netmsg by an answer that a cache watches" '0 bytes' \
+	"$(on 2 '/tests/cluster/copied-answer /plain/box' 2>&1)"
 for k in 1 2 3; do
 	equal "node $k goes on" alive "$(on "$k" 'echo alive')"
 done
