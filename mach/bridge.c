@@ -108,6 +108,7 @@ bridge_tick (struct bridge *bridge)
   rights_tick (bridge->rights, bridge_now ());
   bridge_watch_due (bridge, bridge_now ());
   bridge_touch_tick (bridge);
+  pager_waits_tick (&bridge->pager_waits, bridge_now ());
   bridge_room_tick (bridge);
   if (bridge->rest_until != 0 && bridge_now () >= bridge->rest_until)
     {
@@ -121,7 +122,8 @@ bridge_deadline (const struct bridge *bridge)
 {
   const uint64_t deadlines[]
       = { rights_deadline (bridge->rights), watches_deadline (&bridge->watches),
-          bridge_touch_deadline (bridge), bridge_room_deadline (bridge) };
+          bridge_touch_deadline (bridge), pager_waits_deadline (&bridge->pager_waits),
+          bridge_room_deadline (bridge) };
   uint64_t first = bridge->rest_until != 0 ? bridge->rest_until : UINT64_MAX;
 
   for (size_t i = 0; i < sizeof deadlines / sizeof deadlines[0]; i++)
@@ -296,6 +298,12 @@ marker_secret (const struct rights_config *config)
   return secret;
 }
 
+struct pager_waits *
+bridge_pager_waits (struct bridge *bridge)
+{
+  return &bridge->pager_waits;
+}
+
 static void
 touch_byte (const void *address)
 {
@@ -325,6 +333,7 @@ bridge_create (const struct rights_config *config, uint64_t dirty_bytes_max, mac
     return NULL;
   pthread_mutex_init (&bridge->lock, NULL);
   objects_init (&bridge->objects);
+  pager_waits_init (&bridge->pager_waits);
   bridge->refusals = (struct refusals){ touch_byte, shrink_object, PTHREAD_MUTEX_INITIALIZER,
                                         REFUSALS_PEER_LOOKS };
   bridge->alloc = *alloc;

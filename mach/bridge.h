@@ -246,6 +246,9 @@ unsigned bridge_spare_ports (const struct bridge *bridge);
 
 void bridge_worker_status (struct bridge *bridge, struct workers_status *status);
 
+/* Returns the touches that bridge_tick watches.  The bridge need not be entered.  */
+struct pager_waits *bridge_pager_waits (struct bridge *bridge);
+
 /* Returns the microseconds of a monotonic clock, never 0.  */
 uint64_t bridge_now (void);
 /* Returns a time that bridge_now has not passed, some 20 ms ahead.  It seldom needs the clock.  */

@@ -108,6 +108,7 @@ send_on (struct delivery *delivery)
 {
   struct bridge *bridge = delivery->bridge;
   struct given *given = &delivery->given;
+  const struct pager_waiter waiter = { &bridge->pager_waits, bridge->callers, delivery->job.owner };
   int refusal = delivery->asks ? bridge->driver.consent (bridge->driver.ctx, delivery->peer,
                                                          given->message, delivery)
                                : 0;
@@ -117,7 +118,8 @@ send_on (struct delivery *delivery)
   if (refusal != 0)
     give_refuse (given, refusal);
   else if (!(delivery->for_objects
-             && objects_take (&bridge->objects, given, delivery->machine, delivery->own_control))
+             && objects_take (&bridge->objects, given, delivery->machine, delivery->own_control,
+                              &waiter))
            && give_wait (given) != MACH_MSG_SUCCESS)
     give_destroy (given);
 }

@@ -41,24 +41,25 @@ struct bridge
   struct touch *touch; /* what the receive thread waits for, without the lock; NULL: nothing */
   /* Until then the receive thread waits for no memory, because a pager was slow.  */
   uint64_t wary_until;
-  unsigned stranded;          /* former receive threads that still wait for a pager */
-  uint32_t touched_rights;    /* in messages that wait for their memory */
-  uint32_t kept_rights;       /* see bridge_keep_rights */
-  uint64_t touched_bytes;     /* of the pages of those messages */
-  uint64_t message_bytes_max; /* that the engine takes */
-  uint64_t memory_bytes;      /* of the machine */
-  uint64_t unlooked_bytes;    /* of peers' messages since the last look at the free memory */
-  uint64_t shortages;         /* how often such a look has found that a shortage begins */
-  bool is_short;              /* the result of the last look */
-  mach_port_t set;            /* port set: all proxies, `notices` and the will */
-  mach_port_t notices;        /* receives notifications about local names */
-  mach_port_t stage;          /* for give_own */
-  struct watches watches;     /* local names to watch soon */
-  struct map destinations;    /* local name -> enum destination, as far as known */
-  struct objects objects;     /* has its own lock */
-  struct controls controls;   /* of the objects that this kernel maps from other machines */
-  struct refusals refusals;   /* of those objects; has its own lock */
-  uint64_t marker_secret;     /* in our markers, so that nobody else can make one */
+  unsigned stranded;              /* former receive threads that still wait for a pager */
+  uint32_t touched_rights;        /* in messages that wait for their memory */
+  uint32_t kept_rights;           /* see bridge_keep_rights */
+  uint64_t touched_bytes;         /* of the pages of those messages */
+  uint64_t message_bytes_max;     /* that the engine takes */
+  uint64_t memory_bytes;          /* of the machine */
+  uint64_t unlooked_bytes;        /* of peers' messages since the last look at the free memory */
+  uint64_t shortages;             /* how often such a look has found that a shortage begins */
+  bool is_short;                  /* the result of the last look */
+  mach_port_t set;                /* port set: all proxies, `notices` and the will */
+  mach_port_t notices;            /* receives notifications about local names */
+  mach_port_t stage;              /* for give_own */
+  struct watches watches;         /* local names to watch soon */
+  struct map destinations;        /* local name -> enum destination, as far as known */
+  struct objects objects;         /* has its own lock */
+  struct pager_waits pager_waits; /* has its own lock */
+  struct controls controls;       /* of the objects that this kernel maps from other machines */
+  struct refusals refusals;       /* of those objects; has its own lock */
+  uint64_t marker_secret;         /* in our markers, so that nobody else can make one */
 };
 
 /* The kind of port behind a local name.  A message to a kernel object runs the call inside

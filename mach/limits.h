@@ -94,6 +94,10 @@
 #define STAND_IN_WAIT_MS 5000 /* in all, for a pager that may be none, or a third node's port */
 #define STAND_IN_LOOK_MS 100  /* between a stand-in's looks at them */
 
+#define PAGER_WAIT_LOOK_US 1000000 /* between two looks at the touches of pager_waits.h */
+#define PAGER_WAIT_LOOKS 10        /* after which a touch is late */
+#define PAGER_WAIT_WRITE_LOOKS 60  /* the same for returned pages, whose changes are then lost */
+
 /* The range that a remote pager may name in one message.  The kernel looks at each of its pages,
    and runs nothing else meanwhile.  */
 #define PAGER_LOCK_BYTES_MAX (4ull << 30)

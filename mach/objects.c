@@ -9,7 +9,6 @@
 #include "mach/memory_ids.h"
 #include "mach/name_port.h"
 #include "mach/newcomer.h"
-#include "mach/resident.h"
 #include "mach/unsent.h"
 #include "mach/whole.h"
 
@@ -260,6 +259,7 @@ struct request
   mach_port_t control;
   unsigned *waited_ms; /* of the stand-in, for room in ports that are not their senders' own */
   bool own_control;    /* see objects_take */
+  const struct pager_waiter *waiter;
   uint64_t numbers[3]; /* offset, length, access */
   const uint8_t *data; /* the returned pages */
   uint64_t bytes;
@@ -282,11 +282,10 @@ number (const uint8_t *body, const struct wire_item *item)
 /* Reads the parts that all of these messages have: the control port, an offset, a length or data,
    and flags.  */
 static struct request
-read_request (const mach_msg_header_t *message, bool own_control, unsigned *waited_ms)
+read_request (const mach_msg_header_t *message)
 {
   const uint8_t *body = (const uint8_t *)message + WIRE_HEADER_BYTES;
-  struct request request
-      = { .control = MACH_PORT_NULL, .waited_ms = waited_ms, .own_control = own_control };
+  struct request request = { .control = MACH_PORT_NULL };
   struct wire_walk walk;
   struct wire_item item;
   unsigned numbers = 0;
@@ -344,20 +343,6 @@ send_answer (const struct request *request, struct kernel_message *answer)
     message_drop (answer);
 }
 
-/* Copies pages between the object's memory at HERE and THERE.  Returns how many bytes were copied,
-   in whole pages.  */
-static size_t
-copy_pages (vm_address_t here, uint8_t *there, size_t bytes, bool to_object)
-{
-  size_t done = 0;
-
-  while (done < bytes
-         && (to_object ? resident_copy ((uint8_t *)here + done, there + done, vm_page_size)
-                       : resident_copy (there + done, (uint8_t *)here + done, vm_page_size)))
-    done += vm_page_size;
-  return done;
-}
-
 /* Returns whether the object that is mapped at ADDRESS still waits for memory_object_ready.  False
    also if the kernel does not tell.  */
 static bool
@@ -393,7 +378,8 @@ is_ready (struct stand_in *stand_in)
 }
 
 static size_t
-transfer (struct stand_in *stand_in, uint64_t offset, uint8_t *data, size_t bytes, bool to_object)
+transfer (struct stand_in *stand_in, const struct request *request, uint64_t offset, uint8_t *data,
+          size_t bytes, bool to_object)
 {
   vm_prot_t access = to_object ? VM_PROT_READ | VM_PROT_WRITE : VM_PROT_READ;
   vm_address_t window;
@@ -402,7 +388,7 @@ transfer (struct stand_in *stand_in, uint64_t offset, uint8_t *data, size_t byte
   if ((stand_in->access & access) != access || !is_ready (stand_in)
       || mapping_make (stand_in->object, offset, bytes, access, &window) != KERN_SUCCESS)
     return 0;
-  done = copy_pages (window, data, bytes, to_object);
+  done = pager_waits_copy (request->waiter, window, data, bytes, to_object);
   vm_deallocate (mach_task_self (), window, bytes);
   return done;
 }
@@ -428,7 +414,7 @@ supply_pages (struct stand_in *stand_in, const struct request *request, uint64_t
 
   if (bytes == 0 || vm_allocate (mach_task_self (), &data, bytes, TRUE) != KERN_SUCCESS)
     return 0;
-  good = transfer (stand_in, offset, (uint8_t *)data, bytes, false);
+  good = transfer (stand_in, request, offset, (uint8_t *)data, bytes, false);
   if (good < bytes)
     vm_deallocate (mach_task_self (), data + good, bytes - good);
   if (good > 0)
@@ -472,11 +458,15 @@ supply (struct stand_in *stand_in, const struct request *request)
 }
 
 static void
-answer (struct stand_in *stand_in, const mach_msg_header_t *message, bool own_control)
+answer (struct stand_in *stand_in, const mach_msg_header_t *message, bool own_control,
+        const struct pager_waiter *waiter)
 {
-  struct request request = read_request (message, own_control, &stand_in->waited_ms);
+  struct request request = read_request (message);
   struct kernel_message reply;
 
+  request.waited_ms = &stand_in->waited_ms;
+  request.own_control = own_control;
+  request.waiter = waiter;
   if (!MACH_PORT_VALID (request.control))
     return;
   switch (message->msgh_id)
@@ -497,7 +487,8 @@ answer (struct stand_in *stand_in, const mach_msg_header_t *message, bool own_co
       break;
     case ID_MEMORY_OBJECT_DATA_RETURN:
       if (request.dirty && are_pages (request.numbers[0], request.bytes))
-        transfer (stand_in, request.numbers[0], (uint8_t *)request.data, request.bytes, true);
+        transfer (stand_in, &request, request.numbers[0], (uint8_t *)request.data, request.bytes,
+                  true);
       break;
     default:
       break; /* memory_object_terminate, and answers that we do not need */
@@ -505,7 +496,8 @@ answer (struct stand_in *stand_in, const mach_msg_header_t *message, bool own_co
 }
 
 bool
-objects_take (struct objects *objects, struct given *given, uint32_t machine, bool own_control)
+objects_take (struct objects *objects, struct given *given, uint32_t machine, bool own_control,
+              const struct pager_waiter *waiter)
 {
   mach_port_t name = given->message->msgh_remote_port;
   struct stand_in *stand_in;
@@ -527,7 +519,7 @@ objects_take (struct objects *objects, struct given *given, uint32_t machine, bo
     }
   if (stand_in != NULL)
     {
-      answer (stand_in, given->message, own_control);
+      answer (stand_in, given->message, own_control, waiter);
       pthread_mutex_lock (&objects->lock);
       leave (stand_in);
       pthread_mutex_unlock (&objects->lock);

@@ -14,6 +14,7 @@
 
 #include "mach/give.h"
 #include "mach/map.h"
+#include "mach/pager_waits.h"
 
 #include <pthread.h>
 
@@ -40,14 +41,14 @@ bool objects_has_stand_in (struct objects *objects, mach_port_t name);
 /* Handles a message to a memory object that has a stand-in, or needs one.  Keeps such messages from
    the kernel, which would panic.  GIVEN is an owned message to a send right, and the calling thread
    may wait.  True: the message was handled and destroyed.  False: it is unchanged; send it.
-   MACHINE stands for its sender (newcomer.h).
+   MACHINE stands for its sender (newcomer.h), and WAITER for the calling thread's job.
 
    OWN_CONTROL: the message's first right leads to its sender's machine, as a kernel's control port
    does.  That proxy is always emptied, so an answer waits for room.  Any other port may stay full,
    and all peers would wait.  So all answers to such ports together wait STAND_IN_WAIT_MS at
    most.  */
-bool objects_take (struct objects *objects, struct given *given, uint32_t machine,
-                   bool own_control);
+bool objects_take (struct objects *objects, struct given *given, uint32_t machine, bool own_control,
+                   const struct pager_waiter *waiter);
 
 /* Forgets NAME, and ends its stand-in.  Call it when peers cannot send to NAME any more.  */
 void objects_forget (struct objects *objects, mach_port_t name);

@@ -82,6 +82,13 @@ forbid (vm_address_t address, size_t bytes)
   return true;
 }
 
+static bool
+allow (vm_address_t address, size_t bytes)
+{
+  vm_protect (mach_task_self (), address, bytes, FALSE, VM_PROT_DEFAULT);
+  return true;
+}
+
 /* Calls ACT for the out-of-line memory of MESSAGE.  Returns false as soon as ACT does.  */
 static bool
 for_all_memory (const mach_msg_header_t *message, bool (*act) (vm_address_t, size_t))
@@ -122,6 +129,12 @@ void
 resident_forbid (const mach_msg_header_t *message)
 {
   for_all_memory (message, forbid);
+}
+
+void
+resident_allow (const mach_msg_header_t *message)
+{
+  for_all_memory (message, allow);
 }
 
 bool

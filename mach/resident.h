@@ -29,8 +29,9 @@ bool resident_is_anonymous (const mach_msg_header_t *message);
    page cannot be had, or would stay its pager's.  */
 bool resident_touch (const mach_msg_header_t *message);
 
-/* Makes every later touch of MESSAGE's out-of-line memory fail.  */
+/* Make every later touch of MESSAGE's out-of-line memory fail, and undo that.  */
 void resident_forbid (const mach_msg_header_t *message);
+void resident_allow (const mach_msg_header_t *message);
 
 /* Copies BYTES of memory that may belong to any pager.  False: some page cannot be had.  */
 bool resident_copy (void *to, const void *from, size_t bytes);

@@ -2,6 +2,7 @@
 #include "file_cache.h"
 
 #include "file_cache_internal.h"
+#include "mach/pager_waits.h"
 #include "mach/refuse.h"
 #include "mach/resident.h"
 #include "mach/timed_wait.h"
@@ -389,8 +390,11 @@ static void
 touch_and_finish (struct job *job)
 {
   struct touching *touching = (struct touching *)job;
-  struct bridge *bridge = touching->caches->service->bridge;
-  bool resident = resident_touch (touching->message);
+  struct service *service = touching->caches->service;
+  struct bridge *bridge = service->bridge;
+  const struct pager_waiter waiter
+      = { bridge_pager_waits (bridge), service->root_workers, job->owner };
+  bool resident = pager_waits_touch (&waiter, touching->message);
 
   bridge_enter (bridge);
   file_cache_finish (touching->caches, touching->pending, touching->message, resident);

@@ -127,7 +127,7 @@ $(netmsg_part_tests): $(B)/node/root/tests/netmsg-%: tests/node/netmsg/%.c tests
 $(B)/node/root/tests/netmsg-circle: $(patsubst %,$(B)/node/netmsg/netmsg/%.o,mount_circle device_numbers)
 $(B)/node/root/tests/netmsg-circle: private link_options := -Wl,--wrap=io_stat,--wrap=dir_lookup
 $(B)/node/root/tests/netmsg-stand-in: tests/node/posix/silent.h \
-	$(patsubst %,$(B)/node/netmsg/mach/%.o,objects give kernel_message kernel_receives map name_port resident)
+	$(patsubst %,$(B)/node/netmsg/mach/%.o,objects give kernel_message kernel_receives map name_port pager_waits resident workers)
 $(B)/node/root/tests/netmsg-discard: tests/node/too_much.h $(B)/node/netmsg/core/base/buf.o \
 	$(patsubst %,$(B)/node/netmsg/mach/%.o,give_build lost_memory map proxies receive refuse)
 $(B)/node/root/tests/netmsg-forwards: tests/node/posix/silent.h $(B)/node/netmsg/netmsg/forward.o \

@@ -95,8 +95,14 @@ resident_needed (const mach_msg_header_t *message)
   return answer_bytes > 0;
 }
 
+struct pager_waits *
+bridge_pager_waits (struct bridge *bridge)
+{
+  return NULL;
+}
+
 bool
-resident_touch (const mach_msg_header_t *message)
+pager_waits_touch (const struct pager_waiter *waiter, const mach_msg_header_t *message)
 {
   return was_touched = true;
 }
