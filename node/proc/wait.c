@@ -260,30 +260,45 @@ S_proc_signal_ports (mach_port_t port, pid_t pid, mach_port_t *task, mach_port_t
 struct news
 {
   struct process *parent;
+  pid_t child;                /* that has changed */
+  const struct waiter *stays; /* the last one that has found nothing, or NULL */
   int error, status, sigcode;
   rusage_t used;
   pid_t pid;
 };
+
+/* Tells without a search that NEWS cannot answer WAITER.  A thousand threads can wait, and a search
+   for each of them at each child's end would stop this server for minutes.  */
+static bool
+is_unconcerned (const struct waiter *waiter, const struct news *news)
+{
+  return waiter->wanted == WANT_MESSAGE_PORT || waiter->who != news->parent
+         || (waiter->pid > 0 && waiter->pid != news->child)
+         || (news->stays && waiter->pid == news->stays->pid
+             && waiter->options == news->stays->options);
+}
 
 static bool
 has_answer (struct waiter *waiter, void *cookie)
 {
   struct news *news = cookie;
 
-  if (waiter->wanted == WANT_MESSAGE_PORT || waiter->who != news->parent)
+  if (is_unconcerned (waiter, news))
     return false;
   /* An exec can end a waiting thread.  The child's status then belongs to the next program.  */
   news->error = port_is_dead (waiter->reply)
                     ? HURD_EINTR
                     : look (waiter->who, waiter->pid, waiter->options, &news->status,
                             &news->sigcode, &news->used, &news->pid);
+  if (news->error == HURD_EWOULDBLOCK)
+    news->stays = waiter;
   return news->error != HURD_EWOULDBLOCK;
 }
 
 void
-wait_child_changed (struct process *parent)
+wait_child_changed (struct process *parent, pid_t child)
 {
-  struct news news = { parent };
+  struct news news = { parent, child };
   struct waiter *waiter;
 
   while ((waiter = take (has_answer, &news)))
@@ -291,7 +306,7 @@ wait_child_changed (struct process *parent)
       answer_child (waiter, news.error, news.status, news.sigcode, news.used,
                     news.error ? 0 : news.pid);
       free (waiter);
-      news = (struct news){ parent };
+      news = (struct news){ parent, child };
     }
 }
 
