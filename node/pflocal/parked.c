@@ -21,16 +21,18 @@ struct current_request current_request;
 
 static struct
 {
-  struct parked *first, **end;
+  struct parked_queue line;
+  struct parked_queue *selected; /* the first in the chain of the sockets' queues */
+  uint64_t last_turn;
   unsigned count;
   unsigned restricted_count; /* of those that wait for restricted sockets */
   unsigned sweep_at;
   int64_t sweep_ns;  /* the time of the next sweep for requests with rights, or 0 */
   bool may_be_timed; /* false: no request has a deadline or waits for a timer */
   bool is_settled;   /* the last message was a select, and has changed nothing */
-} line = { .end = &line.first, .sweep_at = PFLOCAL_PARKED_SWEEP_MIN };
+} waits = { .sweep_at = PFLOCAL_PARKED_SWEEP_MIN };
 
-/* ---- the list of waiting requests */
+/* ---- the queues of waiting requests */
 
 /* Frees everything of REQUEST but its reply right.  */
 static void
@@ -78,44 +80,85 @@ answer_ended (struct parked *request, error_t error)
 static void
 finish (struct parked *request, error_t error)
 {
-  line.is_settled = false;
+  waits.is_settled = false;
   if (error)
     answer_ended (request, error);
   socket_release (request->socket->restricted, request->claimed_bytes);
   socket_pool (request->socket->restricted)->bytes -= pooled_bytes (request);
   request->socket->waiting--;
-  line.restricted_count -= request->socket->restricted;
+  waits.restricted_count -= request->socket->restricted;
   release (request);
   free (request->data);
   free (request);
-  line.count--;
+  waits.count--;
 }
 
-/* Removes each request from the list for which ENDS returns true.  */
 static void
-walk (bool (*ends) (struct parked *request, void *context), void *context)
+append (struct parked_queue *queue, struct parked *request)
 {
-  for (struct parked **link = &line.first; *link;)
+  if (!queue->first && queue != &waits.line)
     {
-      struct parked *request = *link;
-      if (!ends (request, context))
-        {
-          link = &request->next;
-          continue;
-        }
-      *link = request->next;
-      if (!*link)
-        line.end = link;
-      finish (request, *(error_t *)context);
+      queue->link = &waits.selected;
+      queue->next = waits.selected;
+      if (queue->next)
+        queue->next->link = &queue->next;
+      waits.selected = queue;
     }
+  request->next = NULL;
+  *(queue->first ? queue->end : &queue->first) = request;
+  queue->end = &request->next;
+}
+
+/* Removes the request at LINK from QUEUE, and ends it with ERROR.  A socket's queue can be freed
+   with its last request.  */
+static void
+finish_at (struct parked_queue *queue, struct parked **link, error_t error)
+{
+  struct parked *request = *link;
+  *link = request->next;
+  if (!*link)
+    queue->end = link;
+  if (!queue->first && queue != &waits.line)
+    {
+      *queue->link = queue->next;
+      if (queue->next)
+        queue->next->link = queue->link;
+    }
+  finish (request, error);
+}
+
+/* Ends each request of QUEUE for which ENDS returns true.  CONTEXT begins with the error.  */
+static void
+walk (struct parked_queue *queue, bool (*ends) (struct parked *request, void *context),
+      void *context)
+{
+  struct parked **link = &queue->first;
+  for (struct parked *request = queue->first, *next; request; request = next)
+    {
+      next = request->next;
+      if (ends (request, context))
+        finish_at (queue, link, *(error_t *)context);
+      else
+        link = &request->next;
+    }
+}
+
+/* Visits each request of the line, and the first one of each other queue.  */
+static void
+for_each_socket (void (*visit) (const struct parked *request, void *context), void *context)
+{
+  for (const struct parked *request = waits.line.first; request; request = request->next)
+    visit (request, context);
+  for (const struct parked_queue *queue = waits.selected; queue; queue = queue->next)
+    visit (queue->first, context);
 }
 
 /* A dead client's REQUEST must not keep files open for ever.  */
 static void
 plan_sweep (const struct parked *request)
 {
-  if (request->cargo.right_count && !line.sweep_ns)
-    line.sweep_ns = now_ns () + PFLOCAL_RIGHTS_SWEEP_NS;
+  if (request->cargo.right_count && !waits.sweep_ns)
+    waits.sweep_ns = now_ns () + PFLOCAL_RIGHTS_SWEEP_NS;
 }
 
 static bool
@@ -131,43 +174,58 @@ dies (struct parked *request, void *error)
   return true;
 }
 
+static void
+sweep_line (void)
+{
+  error_t error;
+  waits.sweep_ns = 0;
+  walk (&waits.line, dies, &error);
+}
+
 /* Drops requests whose client no longer waits.  A client that selects on several sockets leaves
    when the first one is ready, and its other requests pile up here.  */
 unsigned
 parked_sweep (void)
 {
   error_t error;
-  line.sweep_ns = 0;
-  walk (dies, &error);
-  line.sweep_at
-      = 2 * line.count > PFLOCAL_PARKED_SWEEP_MIN ? 2 * line.count : PFLOCAL_PARKED_SWEEP_MIN;
-  return line.count;
+  sweep_line ();
+  for (struct parked_queue *queue = waits.selected, *next; queue; queue = next)
+    {
+      next = queue->next;
+      walk (queue, dies, &error);
+    }
+  waits.sweep_at
+      = 2 * waits.count > PFLOCAL_PARKED_SWEEP_MIN ? 2 * waits.count : PFLOCAL_PARKED_SWEEP_MIN;
+  return waits.count;
 }
 
 /* Ends the oldest request that waits for SOCKET.  Its client has probably left.  If not, the client
    asks again after a pause.  */
 static void
-end_oldest (const struct socket *socket)
+end_oldest (struct socket *socket)
 {
-  struct parked **link = &line.first, *request;
-  while ((*link)->socket != socket)
+  struct parked **link = &waits.line.first, *select = socket->selects.first;
+  while (*link && (*link)->socket != socket)
     link = &(*link)->next;
-  request = *link;
-  *link = request->next;
-  if (!*link)
-    line.end = link;
-  finish (request, HURD_EUSERS);
+  if (*link && !(select && select->turn < (*link)->turn))
+    finish_at (&waits.line, link, HURD_EUSERS);
+  else
+    finish_at (&socket->selects, &socket->selects.first, HURD_EUSERS);
 }
 
-/* Returns the restricted socket for which most requests wait, or NULL.  */
-static const struct socket *
-most_crowded (void)
+/* Keeps in *CONTEXT the restricted socket for which most requests wait.  */
+static void
+note_most_crowded (const struct parked *request, void *context)
 {
-  const struct socket *most = NULL;
-  for (const struct parked *request = line.first; request; request = request->next)
-    if (request->socket->restricted && (!most || request->socket->waiting > most->waiting))
-      most = request->socket;
-  return most;
+  struct socket **most = context;
+  if (request->socket->restricted && (!*most || request->socket->waiting > (*most)->waiting))
+    *most = request->socket;
+}
+
+static bool
+selects (const struct parked *request)
+{
+  return request->kind == WAIT_SELECT || request->kind == WAIT_SELECT_UNTIL;
 }
 
 static bool
@@ -180,13 +238,17 @@ is_timed (const struct parked *request)
 static error_t
 park (const struct parked *request)
 {
-  if (line.count >= line.sweep_at)
+  if (waits.count >= waits.sweep_at)
     parked_sweep ();
   if (request->socket->waiting >= PFLOCAL_WAITING_MAX)
     end_oldest (request->socket);
   bool restricted = request->socket->restricted;
-  if (restricted && line.restricted_count >= PFLOCAL_RESTRICTED_WAITING_MAX)
-    end_oldest (most_crowded ());
+  if (restricted && waits.restricted_count >= PFLOCAL_RESTRICTED_WAITING_MAX)
+    {
+      struct socket *most = NULL;
+      for_each_socket (note_most_crowded, &most);
+      end_oldest (most);
+    }
   if (!socket_claim (restricted, room_of (request)))
     return HURD_ENOMEM;
   struct parked *waiting = malloc (sizeof (*waiting));
@@ -204,12 +266,12 @@ park (const struct parked *request)
   if (data)
     memcpy (data, request->data, request->bytes);
   waiting->data = data;
-  waiting->next = NULL;
-  *line.end = waiting;
-  line.end = &waiting->next;
-  line.count++;
-  line.may_be_timed |= is_timed (waiting);
-  line.restricted_count += restricted;
+  waiting->turn = ++waits.last_turn;
+  append (selects (waiting) && !is_timed (waiting) ? &waiting->socket->selects : &waits.line,
+          waiting);
+  waits.count++;
+  waits.may_be_timed |= is_timed (waiting);
+  waits.restricted_count += restricted;
   waiting->socket->waiting++;
   plan_sweep (waiting);
   return 0;
@@ -248,12 +310,6 @@ shorten (struct parked *request)
     request->bytes = most;
 }
 
-static bool
-selects (const struct parked *request)
-{
-  return request->kind == WAIT_SELECT || request->kind == WAIT_SELECT_UNTIL;
-}
-
 /* Only a send-once right always takes an answer.  If sending fails, the kernel gives the answer's
    data and rights back, and MIG's stubs do not free them.  The answer to a select has neither, and
    glibc asks for it with a send right.  */
@@ -287,12 +343,12 @@ parked_start (struct parked *request)
 {
   request->request_id = current_request.id;
   request->seqno = current_request.seqno;
-  line.is_settled = selects (request);
+  waits.is_settled = selects (request);
   error_t error = has_unsafe_reply (request) ? HURD_EINVAL : try_once (request);
-  bool waits = error == HURD_EAGAIN && !request->never_waits;
-  if (waits)
+  bool must_wait = error == HURD_EAGAIN && !request->never_waits;
+  if (must_wait)
     shorten (request);
-  if (waits && (error = park (request)) == 0)
+  if (must_wait && (error = park (request)) == 0)
     return MIG_NO_REPLY;
   if (error)
     answer_ended (request, error);
@@ -334,11 +390,62 @@ untouch (struct socket *socket)
     socket->counter->touched = false;
 }
 
+static void
+untouch_for (const struct parked *request, void *unused)
+{
+  untouch (request->socket);
+  if (request->to && request->to->bound)
+    untouch (request->to->bound);
+}
+
 void
 parked_for_each_cargo (void (*visit) (const struct cargo *cargo))
 {
-  for (const struct parked *request = line.first; request; request = request->next)
+  for (const struct parked *request = waits.line.first; request; request = request->next)
     visit (&request->cargo);
+}
+
+/* One pass over the waiting requests.  */
+struct pass
+{
+  error_t error; /* for walk */
+  bool has_tried, has_changed;
+};
+
+static bool
+has_news (const struct parked *request)
+{
+  return timer_left_ns (request) == 0 || was_touched (request)
+         || request->was_cramped != is_cramped (request);
+}
+
+static bool
+ends_on_retry (struct parked *request, void *context)
+{
+  struct pass *pass = context;
+  bool late = request->deadline_ns >= 0 && request->deadline_ns <= now_ns ();
+  size_t done = request->done;
+
+  waits.may_be_timed |= is_timed (request);
+  if (!late && !has_news (request))
+    return false;
+  /* A client may have died while it waited.  It must not receive data.  */
+  pass->error = port_is_dead (request->reply) ? HURD_EINTR : try_once (request);
+  bool ends = late || pass->error != HURD_EAGAIN;
+  pass->has_tried = true;
+  pass->has_changed |= ends || request->done != done;
+  return ends;
+}
+
+static void
+retry_selects (struct pass *pass)
+{
+  for (struct parked_queue *queue = waits.selected, *next; queue; queue = next)
+    {
+      next = queue->next;
+      if (has_news (queue->first))
+        walk (queue, ends_on_retry, pass);
+    }
 }
 
 /* An answered request, or a part of a write, may make another request possible.  So this repeats
@@ -346,47 +453,21 @@ parked_for_each_cargo (void (*visit) (const struct cargo *cargo))
 void
 parked_retry (void)
 {
-  if (line.sweep_ns && line.sweep_ns <= now_ns ())
-    parked_sweep ();
+  if (waits.sweep_ns && waits.sweep_ns <= now_ns ())
+    sweep_line ();
   /* A poll sends a select for each descriptor, so these must not each cost a walk.  */
-  bool again = !line.is_settled || line.may_be_timed, tried = false;
-  line.is_settled = false;
-  while (again)
+  const bool is_settled = waits.is_settled;
+  struct pass pass = { .has_changed = !is_settled || waits.may_be_timed };
+  waits.is_settled = false;
+  while (pass.has_changed)
     {
-      again = line.may_be_timed = false;
-      for (struct parked **link = &line.first; *link;)
-        {
-          struct parked *request = *link;
-          bool late = request->deadline_ns >= 0 && request->deadline_ns <= now_ns ();
-          error_t error = HURD_EAGAIN;
-          line.may_be_timed |= is_timed (request);
-          if (late || timer_left_ns (request) == 0 || was_touched (request)
-              || request->was_cramped != is_cramped (request))
-            {
-              size_t done = request->done;
-              /* A client may have died while it waited.  It must not receive data.  */
-              error = port_is_dead (request->reply) ? HURD_EINTR : try_once (request);
-              tried = true;
-              again = again || late || error != HURD_EAGAIN || request->done != done;
-            }
-          if (error == HURD_EAGAIN && !late)
-            {
-              link = &request->next;
-              continue;
-            }
-          *link = request->next;
-          if (!*link)
-            line.end = link;
-          finish (request, error);
-        }
-      if (tried && !again)
-        for (struct parked *request = line.first; request; request = request->next)
-          {
-            untouch (request->socket);
-            if (request->to && request->to->bound)
-              untouch (request->to->bound);
-          }
+      pass.has_changed = waits.may_be_timed = false;
+      walk (&waits.line, ends_on_retry, &pass);
+      if (!is_settled || pass.has_tried)
+        retry_selects (&pass);
     }
+  if (pass.has_tried)
+    for_each_socket (untouch_for, NULL);
 }
 
 struct ending
@@ -407,7 +488,8 @@ void
 parked_end_of (struct user *user, mach_port_seqno_t before, error_t error)
 {
   struct ending ending = { error, user, before };
-  walk (is_ended, &ending);
+  walk (&waits.line, is_ended, &ending);
+  walk (&user->socket->selects, is_ended, &ending);
 }
 
 /* Returns the earlier of two times.  -1 means never.  */
@@ -420,8 +502,8 @@ earlier (int64_t a_ns, int64_t b_ns)
 mach_msg_timeout_t
 parked_next_timeout_ms (void)
 {
-  int64_t next = earlier (travel_deadline_ns (), line.sweep_ns ? line.sweep_ns : -1);
-  for (const struct parked *request = line.first; request && line.may_be_timed;
+  int64_t next = earlier (travel_deadline_ns (), waits.sweep_ns ? waits.sweep_ns : -1);
+  for (const struct parked *request = waits.line.first; request && waits.may_be_timed;
        request = request->next)
     {
       int64_t left = timer_left_ns (request), rings = left < 0 ? -1 : now_ns () + left;

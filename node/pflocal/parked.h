@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Requests that can wait.  A waiting request is a record with its reply right, and needs no thread.
-   It is tried again when a channel that it waits for has changed.  */
+   It is tried again when a channel that it waits for has changed.
+
+   Most requests wait in one line, which the server walks after each message.  But each program that
+   polls leaves a select at each of its sockets.  So selects without a time wait in a queue of their
+   socket, and the walk looks only at the first one.  */
 #ifndef PFLOCAL_PARKED_H
 #define PFLOCAL_PARKED_H
 
@@ -28,6 +32,7 @@ struct parked
   mach_msg_type_name_t reply_type;
   mach_msg_id_t request_id;
   mach_port_seqno_t seqno;
+  uint64_t turn;    /* a request that began to wait later has a higher one */
   bool never_waits; /* answer EWOULDBLOCK instead of waiting */
   bool was_cramped; /* at the last try; see channel_is_cramped */
   char *data;       /* of a write; from malloc once the request waits */

@@ -37,6 +37,13 @@ struct address
   struct address *next_abstract; /* in abstract.c's list */
 };
 
+/* Waiting requests, the oldest first (parked.c).  All zero at first.  */
+struct parked_queue
+{
+  struct parked *first, **end;
+  struct parked_queue *next, **link; /* in the chain of the sockets' queues that are not empty */
+};
+
 /* The open modes that can change.  O_APPEND has no effect, but F_GETFL tells it.  */
 #define SOCKET_MODES (HURD_O_NONBLOCK | HURD_O_APPEND)
 
@@ -59,6 +66,7 @@ struct socket
   struct edges edges;
   unsigned in_seen, out_seen;   /* the changes of the channels that EDGES knows of */
   unsigned waiting;             /* requests, see parked.c */
+  struct parked_queue selects;  /* those of them that are selects without a time */
   struct attributes attributes; /* see socket_attributes */
   pid_t owner;
   pid_t process, peer_process; /* as HURD_SO_PEERCRED tells */

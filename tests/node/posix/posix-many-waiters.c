@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later */
+/* Thousands of waiting requests do not stop their server.  Each check compares the server's
+   processor time with that of a control, so a slow machine does not matter.  */
+#include <poll.h>
+#include <pthread.h>
+#include <signal.h>
+#include <sys/socket.h>
+#include <sys/timerfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+#include "check.h"
+#include "tasks.h"
+
+enum {
+  SOCKETS = 800,
+  POLLERS = 12,
+  EXCHANGES = 1000,
+  CHILDREN = 600,
+  STACK_BYTES = 32768,
+  QUIET_US = 300000,
+  FACTOR_MAX = 4, /* of the control's time */
+  SLACK_MS = 200,
+};
+
+static struct pollfd sockets[SOCKETS];
+
+static long
+processor_ms (task_t task)
+{
+  struct task_thread_times_info times = {};
+
+  task_info (task, TASK_THREAD_TIMES_INFO, (task_info_t)&times,
+             &(unsigned){ TASK_THREAD_TIMES_INFO_COUNT });
+  return (times.user_time.seconds + times.system_time.seconds) * 1000L
+         + (times.user_time.microseconds + times.system_time.microseconds) / 1000;
+}
+
+/* Waits until TASK rests, and returns its processor time.  */
+static long
+await_rest (task_t task)
+{
+  long before, now = processor_ms (task);
+
+  do
+    {
+      before = now;
+      usleep (QUIET_US);
+    }
+  while ((now = processor_ms (task)) > before + 10);
+  return now;
+}
+
+static void
+check_cost (const char *name, long ms, long control_ms)
+{
+  check (ms <= FACTOR_MAX * control_ms + SLACK_MS, name, "%ld ms, and %ld ms for the control", ms,
+         control_ms);
+}
+
+/* Lets COUNT children poll all sockets, and then uses a pipe.  Returns pflocal's time for both.  */
+static long
+measure_pollers (int count)
+{
+  const task_t server = task_of ("pflocal");
+  const long begun_ms = await_rest (server);
+  pid_t children[POLLERS];
+  int ends[2];
+  char byte;
+
+  for (int i = 0; i < count; i++)
+    if ((children[i] = fork ()) == 0)
+      _exit (poll (sockets, SOCKETS, -1));
+  await_rest (server);
+  pipe (ends);
+  for (int i = 0; i < EXCHANGES; i++)
+    if (write (ends[1], "", 1) == 1)
+      read (ends[0], &byte, 1);
+  const long ms = processor_ms (server) - begun_ms;
+  for (int i = 0; i < count; i++)
+    if (kill (children[i], SIGKILL) == 0)
+      waitpid (children[i], NULL, 0);
+  return ms;
+}
+
+static void *
+await_timer (void *unused)
+{
+  int timer = timerfd_create (CLOCK_MONOTONIC, 0);
+  uint64_t rings;
+
+  timerfd_settime (timer, 0, &(struct itimerspec){ .it_value.tv_sec = 3600 }, NULL);
+  read (timer, &rings, sizeof rings);
+  return NULL;
+}
+
+static void
+test_pollers (void)
+{
+  pthread_t thread;
+  int pair[2], made = 0;
+
+  while (made < SOCKETS && socketpair (AF_UNIX, SOCK_STREAM, 0, pair) == 0)
+    for (int i = 0; i < 2; i++)
+      sockets[made++] = (struct pollfd){ pair[i], POLLIN };
+  check (made == SOCKETS, "many sockets", "only %d", made);
+  const long one_ms = measure_pollers (1);
+  pthread_create (&thread, NULL, await_timer, NULL);
+  check_cost ("many polls of the same sockets, and a timer, do not slow a pipe",
+              measure_pollers (POLLERS), one_ms);
+}
+
+static void *
+await_child (void *pid)
+{
+  return (void *)(long)(waitpid ((long)pid, NULL, 0) > 0);
+}
+
+enum awaiting { BY_LOOP, BY_THREADS_FOR_EACH, BY_THREADS_FOR_ANY };
+
+/* Lets many children end together.  Returns the process server's time for that, or -1 if a status
+   is missing.  */
+static long
+measure_ends (enum awaiting awaiting)
+{
+  static pid_t children[CHILDREN];
+  static pthread_t threads[CHILDREN];
+  const task_t server = task_of ("/hurd/proc");
+  pthread_attr_t small;
+  int gate[2], ended = 0;
+  void *found;
+
+  pipe (gate);
+  for (int i = 0; i < CHILDREN; i++)
+    if ((children[i] = fork ()) == 0)
+      _exit (close (gate[1]) + read (gate[0], &found, 1));
+  pthread_attr_init (&small);
+  pthread_attr_setstacksize (&small, STACK_BYTES);
+  for (int i = 0; awaiting != BY_LOOP && i < CHILDREN; i++)
+    pthread_create (&threads[i], &small, await_child,
+                    (void *)(long)(awaiting == BY_THREADS_FOR_EACH ? children[i] : -1));
+  const long begun_ms = await_rest (server);
+  close (gate[1]);
+  for (int i = 0; i < CHILDREN; i++)
+    ended
+        += awaiting == BY_LOOP ? wait (NULL) > 0 : pthread_join (threads[i], &found) == 0 && found;
+  close (gate[0]);
+  return ended == CHILDREN ? processor_ms (server) - begun_ms : -1;
+}
+
+static void
+test_ends (void)
+{
+  const long loop_ms = measure_ends (BY_LOOP);
+  const long each_ms = measure_ends (BY_THREADS_FOR_EACH),
+             any_ms = measure_ends (BY_THREADS_FOR_ANY);
+
+  check (loop_ms > 0 && each_ms > 0 && any_ms > 0, "each child's status comes once", "it does not");
+  check_cost ("a thread for each child does not slow the process server", each_ms, loop_ms);
+  check_cost ("... nor do many threads that wait for any child", any_ms, loop_ms);
+}
+
+int
+main (void)
+{
+  test_ends ();
+  test_pollers ();
+  return check_result ("posix-many-waiters");
+}
