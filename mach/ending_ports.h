@@ -13,7 +13,12 @@
 #include <mach.h>
 #include <stdbool.h>
 
-enum { ENDING_PORTS_PER_ROUND = 64, ENDING_PORTS_PER_PAGE = 1020, ENDING_PORTS_MARKER_ID = 4700 };
+enum {
+  ENDING_PORTS_PER_ROUND = 64,
+  ENDING_PORTS_MANY = 65536, /* that wait; each keeps some 170 bytes of the kernel's memory */
+  ENDING_PORTS_PER_PAGE = 1020,
+  ENDING_PORTS_MARKER_ID = 4700,
+};
 
 /* The server's heap may be full, so the names lie in pages of their own.  */
 struct ending_page
@@ -29,6 +34,7 @@ struct ending_ports
   unsigned ended;            /* in this round */
   mach_port_t marked;        /* the port to which the marker is under way, or null */
   struct ending_page *pages; /* the other ports that wait; none without a marker */
+  unsigned count;            /* of the ports in PAGES */
 };
 
 static inline void
@@ -46,6 +52,7 @@ ending_ports_pop (struct ending_ports *ending)
   if (page == NULL)
     return MACH_PORT_NULL;
   mach_port_t port = page->names[--page->count];
+  ending->count--;
   if (page->count == 0)
     {
       ending->pages = page->next;
@@ -68,6 +75,7 @@ ending_ports_push (struct ending_ports *ending, mach_port_t port)
       ending->pages = (struct ending_page *)page;
     }
   ending->pages->names[ending->pages->count++] = port;
+  ending->count++;
   return true;
 }
 
@@ -101,12 +109,12 @@ ending_ports_add (struct ending_ports *ending, mach_port_t port)
   ending_ports_end_now (port);
 }
 
-/* Call this for each new port of the set.  It ends a waiting one, so that a client cannot make
-   them pile up by keeping the set full.  */
+/* Call this for each new port of the set.  It ends a waiting one if there are many, so that a
+   client cannot make them pile up by keeping the set full.  */
 static inline void
 ending_ports_make_room (struct ending_ports *ending)
 {
-  if (ending->pages != NULL)
+  if (ending->count > ENDING_PORTS_MANY)
     ending_ports_end_now (ending_ports_pop (ending));
 }
 

@@ -218,7 +218,7 @@ serve (struct server *server)
         nic_interrupted (server->nic);
       return;
     }
-  if (!mach_msg_request_is_here (message, NULL))
+  if (objects_take_marker (message) || !mach_msg_request_is_here (message, NULL))
     return;
   struct call call = {
     .object = object,

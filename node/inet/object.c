@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "object.h"
+#include "mach/ending_ports.h"
 #include <assert.h>
 #include <stddef.h>
 
@@ -8,6 +9,7 @@ enum { bucket_count = 1024 };
 static struct
 {
   mach_port_t set;
+  struct ending_ports ending; /* of that set */
   struct object *buckets[bucket_count];
 } table;
 
@@ -30,6 +32,7 @@ kern_return_t
 object_open (struct object *object, enum object_kind kind)
 {
   mach_port_t port;
+  ending_ports_make_room (&table.ending);
   kern_return_t error = mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_RECEIVE, &port);
   if (error)
     return error;
@@ -55,8 +58,14 @@ object_close (struct object *object)
       link = &(*link)->next_in_bucket;
     }
   *link = object->next_in_bucket;
-  mach_port_mod_refs (mach_task_self (), object->port, MACH_PORT_RIGHT_RECEIVE, -1);
+  ending_ports_add (&table.ending, object->port);
   object->port = MACH_PORT_NULL;
+}
+
+bool
+objects_take_marker (const mach_msg_header_t *message)
+{
+  return ending_ports_take (&table.ending, message);
 }
 
 struct object *

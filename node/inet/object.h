@@ -26,6 +26,8 @@ kern_return_t objects_open (mach_port_t *port_set);
 kern_return_t object_open (struct object *object, enum object_kind kind);
 /* Destroys the receive right, and senders get a dead name.  */
 void object_close (struct object *object);
+/* See ending_ports_take.  */
+bool objects_take_marker (const mach_msg_header_t *message);
 struct object *object_find (mach_port_t port);
 /* Requests one no-senders notification, which comes to the object itself.  */
 void object_notify_no_senders (struct object *object, mach_port_mscount_t after);

@@ -7,7 +7,7 @@ inet_lwip_names := core/def core/inet_chksum core/init core/ip core/mem core/mem
 	core/ipv4/etharp core/ipv4/icmp core/ipv4/ip4 core/ipv4/ip4_addr core/ipv4/ip4_frag netif/ethernet
 inet_lwip_objects := $(inet_lwip_names:%=$(B)/node/inet/lwip/%.o)
 inet_objects := $(patsubst node/inet/%.c,$(B)/node/inet/%.o,$(wildcard node/inet/*.c node/inet/lwip/*.c))
-inet_headers := $(wildcard node/inet/*.h node/inet/lwip/*.h node/inet/lwip/arch/*.h node/posix/include/hurd_abi.h node/posix/include/edges.h node/heap/heap.h)
+inet_headers := $(wildcard node/inet/*.h node/inet/lwip/*.h node/inet/lwip/arch/*.h node/posix/include/hurd_abi.h node/posix/include/edges.h node/heap/heap.h mach/ending_ports.h)
 inet_flags = $(STD) $(NODE_FEW_CALLS) -flto -mgeneral-regs-only -fno-strict-aliasing -ffunction-sections -fdata-sections \
 	-iquote . -Inode/inet -Inode/inet/lwip -I$(inet_lwip)/include -Inode/posix/include
 

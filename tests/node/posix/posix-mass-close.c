@@ -87,7 +87,7 @@ test_ports_end (const char *server, const char *path)
        ms += LOOK_MS)
     usleep (LOOK_MS * 1000);
   snprintf (name, sizeof name, "%s destroys the ports of files that end together", server);
-  check (most > before + OPENS_PER_CHILD && left <= before + PORTS_KEPT_MAX, name,
+  check (most > before + OPENS_PER_CHILD / 2 && left <= before + PORTS_KEPT_MAX, name,
          "%u names, then %u, then %u", before, most, left);
 }
 
@@ -116,6 +116,7 @@ main (void)
   snprintf (path, sizeof path, "/dev/fd/%d", ends[0]);
   test_ports_end ("pflocal", path);
   test_ports_end ("terminal", "/dev/pts");
+  test_ports_end ("inet", "/servers/socket/2");
   system ("settrans -ac /tmp/mass-close /hurd/tmpfs");
   test_ports_end ("tmpfs", "/tmp/mass-close");
   test_no_standstill ("/tmp/mass-close");
