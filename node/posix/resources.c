@@ -303,6 +303,7 @@ limits_check_processor_time (long most_ms)
   if (seconds >= limit.rlim_cur
       && __atomic_compare_exchange_n (&resource_limits[RLIMIT_CPU].rlim_cur, &limit.rlim_cur,
                                       seconds + 1, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED))
-    signal_post (&(siginfo_t){ .si_signo = SIGXCPU, .si_code = SI_KERNEL });
+    signal_post_computing (&(siginfo_t){ .si_signo = SIGXCPU, .si_code = SI_KERNEL },
+                           MACH_PORT_NULL);
   return most_ms < 0 || most_ms > LOOK_MS ? LOOK_MS : most_ms;
 }

@@ -316,7 +316,7 @@ post_locked (const siginfo_t *info, struct posix_thread *target, struct posix_th
 }
 
 /* Returns a thread that uses the processor and does not block SIGNAL, or NULL.  The threads outside
-   system calls take turns, so a profiler sees all of them.  Without such a thread, the latest
+   system calls take turns, so a profiler sees each of them.  Without such a thread, the latest
    caller of the system has probably used the time.  */
 static struct posix_thread *
 find_computing (int signal)
@@ -341,12 +341,15 @@ find_computing (int signal)
 }
 
 static long
-post_for_process (const siginfo_t *info, bool is_for_time)
+post_for_process (const siginfo_t *info, bool is_for_time, mach_port_t user)
 {
   long result;
 
   __tl_lock ();
-  result = post_locked (info, NULL, is_for_time ? find_computing (info->si_signo) : NULL);
+  struct posix_thread *preferred = !is_for_time             ? NULL
+                                   : user != MACH_PORT_NULL ? signal_thread_of_port (user)
+                                                            : find_computing (info->si_signo);
+  result = post_locked (info, NULL, preferred);
   __tl_unlock ();
   signalfd_tell (SIGNAL_BIT (info->si_signo), 0);
   return result;
@@ -355,13 +358,13 @@ post_for_process (const siginfo_t *info, bool is_for_time)
 long
 signal_post (const siginfo_t *info)
 {
-  return post_for_process (info, false);
+  return post_for_process (info, false, MACH_PORT_NULL);
 }
 
 long
-signal_post_computing (const siginfo_t *info)
+signal_post_computing (const siginfo_t *info, mach_port_t user)
 {
-  return post_for_process (info, true);
+  return post_for_process (info, true, user);
 }
 
 struct posix_thread *

@@ -57,7 +57,8 @@ struct signal_state
   unsigned long pending; /* signals to the process as a whole */
   /* The taker of each signal in PENDING; NULL if any thread may take it.  Read without a lock.  */
   struct posix_thread *takers[SIGNAL_MAX + 1];
-  const struct posix_thread *latest_caller; /* has last begun a system call; it may have ended */
+  /* The thread that has begun the latest system call.  It may have ended.  */
+  const struct posix_thread *latest_caller;
   bool stopped;
   bool is_nice;              /* see signal_thread_stays_prompt */
   bool refuses_stopped;      /* SIGCHLD has SA_NOCLDSTOP */
@@ -87,8 +88,9 @@ enum signal_posted {
 /* Posts INFO's signal for the process.  Any thread may call this.  Does not return if the signal
    ends the process.  Returns 0 or -EAGAIN; during an exec the signal thread gets -EBUSY.  */
 long signal_post (const siginfo_t *info);
-/* The same for a timer of processor time.  It prefers a thread that uses the processor.  */
-long signal_post_computing (const siginfo_t *info);
+/* The same for a signal about processor time.  It prefers the thread with the kernel port USER, or
+   any thread that uses the processor if USER is null.  */
+long signal_post_computing (const siginfo_t *info, mach_port_t user);
 /* Posts INFO's signal for the thread TID of this process.  If INFO is NULL, only looks for the
    thread.  Returns 0, -EAGAIN, or -ESRCH if there is no such thread.  */
 long signal_post_thread (int tid, const siginfo_t *info);

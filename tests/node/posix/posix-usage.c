@@ -361,7 +361,10 @@ test_computing_thread (void)
   check (rounding == FE_UPWARD, "a-thread-inherits-the-rounding", "%#x", rounding);
 }
 
+enum { SAMPLES = 10 };
+
 static __thread volatile int samples;
+static volatile bool is_sampling_over;
 
 static void
 count_sample (int signal)
@@ -370,20 +373,20 @@ count_sample (int signal)
 }
 
 /* Works until it has enough samples, or for 5 s.  With a PATH, it works in system calls.  Returns
-   non-null if it got the samples.  */
+   the number of its samples.  */
 static void *
 work_until_sampled (void *path)
 {
   const long until_ms = clock_ms (CLOCK_MONOTONIC) + 5000;
   struct stat status;
 
-  while (samples < 10 && clock_ms (CLOCK_MONOTONIC) < until_ms)
+  while (samples < SAMPLES && !is_sampling_over && clock_ms (CLOCK_MONOTONIC) < until_ms)
     if (path)
       stat (path, &status);
     else
       for (volatile int i = 0; i < 1000000; i++)
         continue;
-  return (void *)(long)(samples >= 10);
+  return (void *)(long)samples;
 }
 
 /* Lets a timer of processor time ring while COUNT threads work.  Returns the main thread's number
@@ -404,7 +407,7 @@ sample_workers (int count, char *path)
     pthread_create (&workers[i], NULL, work_until_sampled, path);
   timer_settime (timer, 0, &(struct itimerspec){ period, period }, NULL);
   for (int i = 0; i < count; i++)
-    all &= pthread_join (workers[i], &sampled) == 0 && sampled;
+    all &= pthread_join (workers[i], &sampled) == 0 && (long)sampled >= SAMPLES;
   timer_delete (timer);
   return all ? samples : -1;
 }
@@ -420,6 +423,30 @@ test_sampled_threads (void)
   idle = sample_workers (1, "/bin/sh");
   check (idle >= 0 && idle < 5, "... and one that works in system calls",
          "%d samples of the main thread", idle);
+}
+
+/* Both workers compute, but only the first one's clock rings.  */
+static void
+test_sampled_clock (void)
+{
+  const struct timespec period = { 0, 10000000 };
+  pthread_t workers[2];
+  void *sampled[2];
+  clockid_t clock;
+  timer_t timer;
+
+  for (int i = 0; i < 2; i++)
+    pthread_create (&workers[i], NULL, work_until_sampled, NULL);
+  pthread_getcpuclockid (workers[0], &clock);
+  timer_create (clock, NULL, &timer);
+  timer_settime (timer, 0, &(struct itimerspec){ period, period }, NULL);
+  pthread_join (workers[0], &sampled[0]);
+  timer_delete (timer);
+  is_sampling_over = true;
+  pthread_join (workers[1], &sampled[1]);
+  check ((long)sampled[0] >= SAMPLES && (long)sampled[1] < 2,
+         "the timer of a thread's clock samples that thread", "%ld and %ld samples",
+         (long)sampled[0], (long)sampled[1]);
 }
 
 static void
@@ -524,6 +551,7 @@ main (int argc, char **argv)
   test_thread_timer_under_signals ();
   test_computing_thread ();
   test_sampled_threads ();
+  test_sampled_clock ();
   test_virtual_timer ();
   test_memory ();
   test_freed_memory ();
