@@ -171,8 +171,8 @@ look (struct site *site, unsigned index, struct process_facts facts)
   process_t process = MACH_PORT_NULL, proc = site->listing->proc;
   task_t task = MACH_PORT_NULL;
 
-  /* The task may be any port, whose owner never answers.  The thread outlasts its listing, because
-     mark_silent looks for it.  */
+  /* The task may be any port, whose owner never answers.  The limit is longer than the listing's
+     patience, because mark_silent knows a silent node by a thread that still waits.  */
   posix_limit_all_requests (2 * site->listing->patience_ms);
   if (proc_pid2proc (proc, facts.pid, &process) == 0 && proc_pid2task (proc, facts.pid, &task) == 0
       && MACH_PORT_VALID (task))
@@ -180,7 +180,7 @@ look (struct site *site, unsigned index, struct process_facts facts)
       if (__atomic_add_fetch (&task_readers, 1, __ATOMIC_RELAXED) <= READERS_MAX)
         {
           look_at_task (task, &facts);
-          name_program (proc, &facts); /* its node has answered */
+          name_program (proc, &facts);
           store (site, index, &facts);
         }
       __atomic_sub_fetch (&task_readers, 1, __ATOMIC_RELAXED);

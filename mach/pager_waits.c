@@ -13,7 +13,7 @@ struct pager_wait
   vm_address_t window;
   size_t window_bytes;
   mach_port_t thread;
-  unsigned looks_left; /* until it is late.  A machine that stands still makes no looks.  */
+  unsigned looks_left; /* until it is late; a clock would also count a stall of this machine */
   bool is_ended;
 };
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Touches memory in a job of a peer, where any program can be the memory's pager.
 
-   A silent pager would keep the job's thread for ever, and enough of them all threads of that peer.
-   So a touch fails once it is late and other jobs of the same peer wait for a thread.  A slow pager
-   is harmless as long as nobody needs the thread.  */
+   A silent pager would keep the job's thread for ever.  Many such jobs would take all threads of
+   their peer.  So a touch fails once it is late and other jobs of that peer wait for a thread.  A
+   slow pager is harmless as long as nobody needs the thread.  */
 #ifndef DR_MACH_PAGER_WAITS_H
 #define DR_MACH_PAGER_WAITS_H
 
