@@ -15,7 +15,7 @@
 
 enum {
   ENDING_PORTS_PER_ROUND = 64,
-  ENDING_PORTS_MANY = 65536, /* that wait; each keeps some 170 bytes of the kernel's memory */
+  ENDING_PORTS_MANY = 65536, /* waiting ports; one keeps some 170 bytes in the kernel */
   ENDING_PORTS_PER_PAGE = 1020,
   ENDING_PORTS_MARKER_ID = 4700,
 };
@@ -89,7 +89,8 @@ ending_ports_mark (struct ending_ports *ending, mach_port_t port)
                                .msgh_id = ENDING_PORTS_MARKER_ID };
 
   mach_port_clear_protected_payload (mach_task_self (), port);
-  if (mach_msg (&marker, MACH_SEND_MSG, sizeof marker, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL))
+  if (mach_msg (&marker, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof marker, 0, MACH_PORT_NULL, 0,
+                MACH_PORT_NULL))
     return false;
   ending->marked = port;
   return true;

@@ -9,6 +9,7 @@
 #include "fuzz/machine/memory.h"
 #include "fuzz/machine/messages.h"
 #include "fuzz/machine/ports.h"
+#include "mach/ending_ports.h"
 
 enum { NAMES_MAX = 1024, FAR_MAX = 8 };
 
@@ -203,6 +204,10 @@ client_reply (struct client *client, mach_msg_header_t *reply)
   struct wire_walk walk;
   struct wire_item item;
   bool once = MACH_MSGH_BITS_REMOTE (reply->msgh_bits) == MACH_MSG_TYPE_MOVE_SEND_ONCE;
+  /* Without its marker, a server ends each port at once.  So no port outlasts its input.  */
+  if (reply->msgh_id == ENDING_PORTS_MARKER_ID
+      && MACH_MSGH_BITS_REMOTE (reply->msgh_bits) == MACH_MSG_TYPE_MAKE_SEND_ONCE)
+    return MACH_SEND_NO_BUFFER;
   mach_msg_return_t result = machine_send (reply, client->task, MACH_MSG_SUCCESS);
   if (result != MACH_MSG_SUCCESS)
     return result;
