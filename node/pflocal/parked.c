@@ -143,9 +143,10 @@ walk (struct parked_queue *queue, bool (*ends) (struct parked *request, void *co
     }
 }
 
-/* Visits each request of the line, and the first one of each other queue.  */
+/* Visits each request of the line, and the first one of each other queue.  So VISIT sees each
+   socket for which requests wait, at least once.  */
 static void
-for_each_socket (void (*visit) (const struct parked *request, void *context), void *context)
+for_each_leader (void (*visit) (const struct parked *request, void *context), void *context)
 {
   for (const struct parked *request = waits.line.first; request; request = request->next)
     visit (request, context);
@@ -246,7 +247,7 @@ park (const struct parked *request)
   if (restricted && waits.restricted_count >= PFLOCAL_RESTRICTED_WAITING_MAX)
     {
       struct socket *most = NULL;
-      for_each_socket (note_most_crowded, &most);
+      for_each_leader (note_most_crowded, &most);
       end_oldest (most);
     }
   if (!socket_claim (restricted, room_of (request)))
@@ -437,6 +438,8 @@ ends_on_retry (struct parked *request, void *context)
   return ends;
 }
 
+/* The selects of a queue have the same socket, and depend on no time.  So they have news
+   together.  */
 static void
 retry_selects (struct pass *pass)
 {
@@ -463,11 +466,11 @@ parked_retry (void)
     {
       pass.has_changed = waits.may_be_timed = false;
       walk (&waits.line, ends_on_retry, &pass);
-      if (!is_settled || pass.has_tried)
+      if (!is_settled || pass.has_tried) /* else only time has passed */
         retry_selects (&pass);
     }
   if (pass.has_tried)
-    for_each_socket (untouch_for, NULL);
+    for_each_leader (untouch_for, NULL);
 }
 
 struct ending

@@ -3,8 +3,9 @@
    It is tried again when a channel that it waits for has changed.
 
    Most requests wait in one line, which the server walks after each message.  But each program that
-   polls leaves a select at each of its sockets.  So selects without a time wait in a queue of their
-   socket, and the walk looks only at the first one.  */
+   polls leaves a select at each of its sockets.  So selects wait in a queue of their
+   socket, and the walk looks only at the first one.  Selects with a deadline or for a timer stay in
+   the line.  */
 #ifndef PFLOCAL_PARKED_H
 #define PFLOCAL_PARKED_H
 

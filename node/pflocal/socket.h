@@ -66,7 +66,7 @@ struct socket
   struct edges edges;
   unsigned in_seen, out_seen;   /* the changes of the channels that EDGES knows of */
   unsigned waiting;             /* requests, see parked.c */
-  struct parked_queue selects;  /* those of them that are selects without a time */
+  struct parked_queue selects;  /* those of them that do not wait in the line (parked.h) */
   struct attributes attributes; /* see socket_attributes */
   pid_t owner;
   pid_t process, peer_process; /* as HURD_SO_PEERCRED tells */

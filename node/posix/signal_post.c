@@ -341,14 +341,14 @@ find_computing (int signal)
 }
 
 static long
-post_for_process (const siginfo_t *info, bool is_for_time, mach_port_t user)
+post_for_process (const siginfo_t *info, bool is_for_time, mach_port_t thread)
 {
   long result;
 
   __tl_lock ();
-  struct posix_thread *preferred = !is_for_time             ? NULL
-                                   : user != MACH_PORT_NULL ? signal_thread_of_port (user)
-                                                            : find_computing (info->si_signo);
+  struct posix_thread *preferred = !is_for_time               ? NULL
+                                   : thread != MACH_PORT_NULL ? signal_thread_of_port (thread)
+                                                              : find_computing (info->si_signo);
   result = post_locked (info, NULL, preferred);
   __tl_unlock ();
   signalfd_tell (SIGNAL_BIT (info->si_signo), 0);
@@ -362,9 +362,9 @@ signal_post (const siginfo_t *info)
 }
 
 long
-signal_post_computing (const siginfo_t *info, mach_port_t user)
+signal_post_computing (const siginfo_t *info, mach_port_t thread)
 {
-  return post_for_process (info, true, user);
+  return post_for_process (info, true, thread);
 }
 
 struct posix_thread *

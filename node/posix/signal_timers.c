@@ -177,7 +177,7 @@ signal_timers_ring (void)
       is_ringing |= due;
       thread = timer->event.notify == SIGEV_THREAD_ID ? timer->event.thread : 0;
       is_for_time = counts_processor_time (timer);
-      const mach_port_t user = timer->thread;
+      const mach_port_t clocks_thread = timer->thread;
       posix_unlock (&signal_state.lock);
       if (due && info.si_signo == SIGCONT)
         signal_continue_process (0);
@@ -186,7 +186,7 @@ signal_timers_ring (void)
       if (due && thread)
         signal_post_thread (thread, &info);
       else if (due && is_for_time)
-        signal_post_computing (&info, user);
+        signal_post_computing (&info, clocks_thread);
       else if (due)
         signal_post (&info);
     }

@@ -88,9 +88,9 @@ enum signal_posted {
 /* Posts INFO's signal for the process.  Any thread may call this.  Does not return if the signal
    ends the process.  Returns 0 or -EAGAIN; during an exec the signal thread gets -EBUSY.  */
 long signal_post (const siginfo_t *info);
-/* The same for a signal about processor time.  It prefers the thread with the kernel port USER, or
-   any thread that uses the processor if USER is null.  */
-long signal_post_computing (const siginfo_t *info, mach_port_t user);
+/* The same for a signal about processor time.  It prefers the thread with the kernel port THREAD,
+   or any thread that uses the processor if THREAD is null.  */
+long signal_post_computing (const siginfo_t *info, mach_port_t thread);
 /* Posts INFO's signal for the thread TID of this process.  If INFO is NULL, only looks for the
    thread.  Returns 0, -EAGAIN, or -ESRCH if there is no such thread.  */
 long signal_post_thread (int tid, const siginfo_t *info);

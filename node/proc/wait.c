@@ -260,15 +260,15 @@ S_proc_signal_ports (mach_port_t port, pid_t pid, mach_port_t *task, mach_port_t
 struct news
 {
   struct process *parent;
-  pid_t child;                /* that has changed */
-  const struct waiter *stays; /* the last one that has found nothing, or NULL */
+  pid_t child;                /* the child that has changed */
+  const struct waiter *stays; /* the last waiter whose search found nothing, or NULL */
   int error, status, sigcode;
   rusage_t used;
   pid_t pid;
 };
 
-/* Tells without a search that NEWS cannot answer WAITER.  A thousand threads can wait, and a search
-   for each of them at each child's end would stop this server for minutes.  */
+/* Returns true if it is clear without a search that NEWS cannot answer WAITER.  A thousand threads
+   can wait.  A search for each of them at each child's end would stop this server for minutes.  */
 static bool
 is_unconcerned (const struct waiter *waiter, const struct news *news)
 {
