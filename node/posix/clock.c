@@ -5,12 +5,13 @@
 #include <time.h>
 #include <sys/time.h>
 #include <hurd.h>
+#include <sys/param.h>
 #include <hurd_abi.h>
 #include <mach/mach_host.h>
 #include "files.h"
 #include "signals.h"
 
-enum { LOOK_MS_MAX = 1000 };
+enum { LOOK_MS_MAX = 1000, MONOTONIC_LOOK_MS_MAX = 60000 };
 
 /* The clock cannot be set to the year 2200 or later, so it never reaches HURD_NEVER_NS.  */
 #define DATE_END_S 7258118400
@@ -103,8 +104,18 @@ sys_gettimeofday (struct timeval *out, void *zone)
   return 0;
 }
 
-/* Sleeps until CLOCK shows UNTIL_NS.  Returns 0 or -EINTR.  The clock can be set, or count
-   processor time only, so it is read again after LOOK_MS_MAX at the latest.  */
+/* Returns when a sleeper with LEFT_MS to go reads CLOCK again.  Most clocks can be set, or count
+   processor time only.  The monotonic one is read seldom, because the kernel searches all timeouts
+   for each new one.  Half of the time leaves room for ticks that come late.  */
+static long
+next_look_ms (int clock, long left_ms)
+{
+  if (posix_plain_clock (clock) == CLOCK_MONOTONIC && left_ms > 2 * LOOK_MS_MAX)
+    return MIN (left_ms / 2, MONOTONIC_LOOK_MS_MAX);
+  return MIN (left_ms, LOOK_MS_MAX);
+}
+
+/* Sleeps until CLOCK shows UNTIL_NS.  Returns 0 or -EINTR.  */
 static long
 sleep_until (int clock, long until_ns)
 {
@@ -116,7 +127,7 @@ sleep_until (int clock, long until_ns)
       long ms = (left + NS_PER_MS - 1) / NS_PER_MS;
 
       if (!posix_interrupted ())
-        thread_switch (MACH_PORT_NULL, SWITCH_WAIT, ms < LOOK_MS_MAX ? ms : LOOK_MS_MAX);
+        thread_switch (MACH_PORT_NULL, SWITCH_WAIT, next_look_ms (clock, ms));
       if (posix_interrupted ())
         result = -EINTR;
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Thousands of waiting requests do not stop their server.  Each check compares the server's
+/* Thousands of waiters do not stop the machine.  The checks of servers compare the
    processor time with that of a control, so a slow machine does not matter.  */
 #include <poll.h>
 #include <pthread.h>
@@ -16,6 +16,7 @@ enum {
   POLLERS = 12,
   EXCHANGES = 1000,
   CHILDREN = 600,
+  SLEEPERS = 1500,
   STACK_BYTES = 32768,
   QUIET_US = 300000,
   FACTOR_MAX = 4, /* of the control's time */
@@ -159,10 +160,36 @@ test_ends (void)
   check_cost ("... nor do many threads that wait for any child", any_ms, loop_ms);
 }
 
+static void *
+sleep_long (void *unused)
+{
+  sleep (3600);
+  return NULL;
+}
+
+/* The kernel's work for a wake-up grows with the number of sleepers.  */
+static void
+test_sleepers (void)
+{
+  pthread_attr_t small;
+  pthread_t thread;
+
+  pthread_attr_init (&small);
+  pthread_attr_setstacksize (&small, STACK_BYTES);
+  for (int i = 0; i < SLEEPERS; i++)
+    pthread_create (&thread, &small, sleep_long, NULL);
+  usleep (QUIET_US);
+  const long begun_ms = processor_ms (mach_task_self ());
+  sleep (3);
+  const long ms = processor_ms (mach_task_self ()) - begun_ms;
+  check (ms < 50, "threads in a long sleep use no processor time", "%ld ms", ms);
+}
+
 int
 main (void)
 {
   test_ends ();
   test_pollers ();
+  test_sleepers ();
   return check_result ("posix-many-waiters");
 }
