@@ -197,9 +197,16 @@ node_tests()
 	# The tests of shortages use up the kernel's memory, and the kernel keeps a part of it.
 	# So they come last. Their bounds then also notice memory that the servers have kept from the
 	# other programs.
-	programs="$(grep -v ^posix-shortage <<<"$programs") $(grep ^posix-shortage <<<"$programs")"
+	# posix-waiting comes near the point at which init ends it, and cached files bring that point
+	# closer. So it gets a new node.
+	programs="$(grep -v -e ^posix-shortage -e '^posix-waiting$' <<<"$programs") $(grep ^posix-shortage <<<"$programs")
+		$(grep -x posix-waiting <<<"$programs")"
 	for name in $programs; do
 		! is_left_out "$name" || continue
+		[ "$name" != posix-waiting ] || start_test_node || {
+			count_results "node: boot for $name" "$logs/test/node-boot.log" 0 0 0 "does not boot"
+			return
+		}
 		log=$logs/test/node-$name.log
 		on_test_node "$node_test_limit_s" "/tests/$name" >"$log" 2>&1
 		status=$?
