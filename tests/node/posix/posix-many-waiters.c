@@ -54,18 +54,19 @@ await_rest (task_t task)
 static void
 check_cost (const char *name, long ms, long control_ms)
 {
-  check (ms <= FACTOR_MAX * control_ms + SLACK_MS, name, "%ld ms, and %ld ms for the control", ms,
-         control_ms);
+  check (ms > 0 && control_ms > 0 && ms <= FACTOR_MAX * control_ms + SLACK_MS, name,
+         "%ld ms, and %ld ms for the control", ms, control_ms);
 }
 
-/* Lets COUNT children poll all sockets, and then uses a pipe.  Returns pflocal's time for both.  */
+/* Lets COUNT children poll all sockets, and then uses a pipe.  Returns pflocal's time for both, or
+   -1 if a poll has ended early or the pipe has failed.  */
 static long
 measure_pollers (int count)
 {
   const task_t server = task_of ("pflocal");
   const long begun_ms = await_rest (server);
   pid_t children[POLLERS];
-  int ends[2];
+  int ends[2], exchanged = 0, killed = 0, status;
   char byte;
 
   for (int i = 0; i < count; i++)
@@ -74,13 +75,12 @@ measure_pollers (int count)
   await_rest (server);
   pipe (ends);
   for (int i = 0; i < EXCHANGES; i++)
-    if (write (ends[1], "", 1) == 1)
-      read (ends[0], &byte, 1);
+    exchanged += write (ends[1], "", 1) == 1 && read (ends[0], &byte, 1) == 1;
   const long ms = processor_ms (server) - begun_ms;
   for (int i = 0; i < count; i++)
-    if (kill (children[i], SIGKILL) == 0)
-      waitpid (children[i], NULL, 0);
-  return ms;
+    killed += children[i] > 0 && kill (children[i], SIGKILL) == 0
+              && waitpid (children[i], &status, 0) > 0 && WIFSIGNALED (status);
+  return exchanged == EXCHANGES && killed == count ? ms : -1;
 }
 
 static void *
@@ -173,16 +173,18 @@ test_sleepers (void)
 {
   pthread_attr_t small;
   pthread_t thread;
+  int sleepers = 0;
 
   pthread_attr_init (&small);
   pthread_attr_setstacksize (&small, STACK_BYTES);
   for (int i = 0; i < SLEEPERS; i++)
-    pthread_create (&thread, &small, sleep_long, NULL);
+    sleepers += pthread_create (&thread, &small, sleep_long, NULL) == 0;
   usleep (QUIET_US);
   const long begun_ms = processor_ms (mach_task_self ());
   sleep (3);
   const long ms = processor_ms (mach_task_self ()) - begun_ms;
-  check (ms < 50, "threads in a long sleep use no processor time", "%ld ms", ms);
+  check (sleepers == SLEEPERS && begun_ms > 0 && ms < 50,
+         "threads in a long sleep use no processor time", "%d threads, %ld ms", sleepers, ms);
 }
 
 int

@@ -57,6 +57,7 @@ end_openers (pid_t group, const char *path)
   close (open (path, O_RDONLY));
 }
 
+/* Returns 0 if TASK has died.  */
 static unsigned
 count_names (task_t task)
 {
@@ -87,7 +88,7 @@ test_ports_end (const char *server, const char *path)
        ms += LOOK_MS)
     usleep (LOOK_MS * 1000);
   snprintf (name, sizeof name, "%s destroys the ports of files that end together", server);
-  check (most > before + OPENS_PER_CHILD / 2 && left <= before + PORTS_KEPT_MAX, name,
+  check (most > before + OPENS_PER_CHILD / 2 && left > 0 && left <= before + PORTS_KEPT_MAX, name,
          "%u names, then %u, then %u", before, most, left);
 }
 
