@@ -43,15 +43,13 @@ ending_ports_end_now (mach_port_t port)
   mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
 }
 
-/* Removes a waiting port from the pages, and returns it.  Null: there is none.  */
+/* Removes a waiting port from the pages, and returns it.  There must be one.  */
 static inline mach_port_t
 ending_ports_pop (struct ending_ports *ending)
 {
   struct ending_page *page = ending->pages;
-
-  if (page == NULL)
-    return MACH_PORT_NULL;
   mach_port_t port = page->names[--page->count];
+
   ending->count--;
   if (page->count == 0)
     {

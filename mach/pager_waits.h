@@ -31,7 +31,7 @@ struct pager_waiter
 
 void pager_waits_init (struct pager_waits *waits);
 
-/* Like resident_touch, but also false if the touch was ended.  MESSAGE stays the caller's.  */
+/* Like resident_touch, but a late page can count as missing.  MESSAGE stays the caller's.  */
 bool pager_waits_touch (const struct pager_waiter *waiter, const mach_msg_header_t *message);
 
 /* Copies BYTES between DATA and WINDOW, which maps a memory object.  Both are page-aligned.
