@@ -4,6 +4,7 @@
 
 #include "border.h"
 #include "device_numbers.h"
+#include "directory_entries.h"
 #include "execute.h"
 #include "file_answers.h"
 #include "file_cache.h"
@@ -191,6 +192,7 @@ driver_arriving (void *argument, const struct rights_key *key, mach_msg_header_t
   const struct service *service = argument;
 
   device_numbers_translate (message, key->bytes, service->keys.public);
+  directory_entries_check (message);
   clear_near (message);
 }
 

@@ -33,6 +33,14 @@ record_size (size_t name_length)
   return (offsetof (struct dirent, d_name) + name_length + 1 + 7) & ~(size_t)7;
 }
 
+/* Programs join names to paths of their own.  So a hostile server could choose the target of a
+   copy, by a name such as "../../etc/passwd".  */
+static bool
+is_file_name (const char *name, size_t length)
+{
+  return length > 0 && !memchr (name, '/', length) && !memchr (name, '\0', length);
+}
+
 /* Sets *ENTRY to the next entry of a server's answer.  False at its end, or if the entry is
    malformed.  */
 static bool
@@ -44,7 +52,8 @@ next_entry (const char *data, size_t size, size_t *at, const struct hurd_dirent 
     return false;
   candidate = (const void *)(data + *at);
   if (candidate->d_reclen < sizeof *candidate || candidate->d_reclen > size - *at
-      || candidate->d_namlen >= candidate->d_reclen - offsetof (struct hurd_dirent, d_name))
+      || candidate->d_namlen >= candidate->d_reclen - offsetof (struct hurd_dirent, d_name)
+      || (candidate->d_ino != 0 && !is_file_name (candidate->d_name, candidate->d_namlen)))
     return false;
   *entry = candidate;
   *at += candidate->d_reclen;
@@ -63,7 +72,7 @@ hash_of (const struct hurd_dirent *entry)
 }
 
 /* Converts as many entries as fit into BUFFER, up to the end of FOLDER's listing.  Returns how many
-   were read from DATA, or -EFAULT.  */
+   were read from DATA, or -errno if the first one fails.  */
 static int
 convert_entries (const char *data, size_t data_size, int count, struct open_port *folder,
                  char *buffer, size_t size, long *used)
@@ -80,7 +89,7 @@ convert_entries (const char *data, size_t data_size, int count, struct open_port
       size_t length = record_size (from->d_namlen);
 
       if (length > size - *used)
-        break;
+        return done > 0 ? done : -EINVAL;
       if (posix_has_hole (to, length, data, data_size) || !posix_guarded_write_all (to, length))
         return *used > 0 ? done : -EFAULT;
       done++;
@@ -96,7 +105,7 @@ convert_entries (const char *data, size_t data_size, int count, struct open_port
       end->is_reached
           = end->hash != 0 && (long)first + done > end->index && hash_of (from) == end->hash;
     }
-  return done;
+  return done == 0 && count > 0 ? -EIO : done;
 }
 
 /* Makes the SIZE bytes of a server's answer this task's own.  False: their pager has failed, and
@@ -180,8 +189,6 @@ read_entries (struct open_port *open_port, char *buffer, size_t size)
     return -EOVERFLOW;
   open_port->directory_entry += done;
   open_port->is_directory = true;
-  if (done == 0 && count > 0)
-    return -EINVAL; /* not even one entry fits */
   return used == 0 && done > 0 ? ALL_EMPTY : used;
 }
 
