@@ -235,8 +235,11 @@ note_stamp (uint64_t stamp, int signal)
   signal_state.stamped = SIGNAL_BIT (signal);
 }
 
+enum { CALLER_TAKES_STOP = 1 };
+
 /* Posts a signal for the thread TARGET, or for the process if TARGET is NULL.  PREFERRED is for
-   find_taker.  The caller holds the lock of the thread list.  */
+   find_taker.  The caller holds the lock of the thread list.  It passes the result to
+   finish_post.  */
 static long
 post_locked (const siginfo_t *info, struct posix_thread *target, struct posix_thread *preferred)
 {
@@ -282,6 +285,13 @@ post_locked (const siginfo_t *info, struct posix_thread *target, struct posix_th
           signal_stop_process (info->si_signo);
           return 0;
         }
+      /* Another taker would have to end its wait, although no handler runs.  */
+      if (verdict == VERDICT_STOP && !from_outside && !vforked && taker != posix_self ())
+        {
+          signal_state.stop_is_taken = true;
+          posix_unlock (&signal_state.lock);
+          return CALLER_TAKES_STOP;
+        }
     }
   /* A stop would stop the parent, too.  The signal comes again when the child's program runs.  */
   if (from_outside && verdict != VERDICT_DIE
@@ -312,6 +322,16 @@ post_locked (const siginfo_t *info, struct posix_thread *target, struct posix_th
     return -EAGAIN;
   if (taker)
     signal_kick (taker);
+  return 0;
+}
+
+/* Returns 0 or -errno for the RESULT of post_locked.  The caller holds no lock.  */
+static long
+finish_post (const siginfo_t *info, long result)
+{
+  if (result != CALLER_TAKES_STOP)
+    return result;
+  process_signal_self (info->si_signo);
   return 0;
 }
 
@@ -352,7 +372,7 @@ post_for_process (const siginfo_t *info, bool is_for_time, mach_port_t thread)
   result = post_locked (info, NULL, preferred);
   __tl_unlock ();
   signalfd_tell (SIGNAL_BIT (info->si_signo), 0);
-  return result;
+  return finish_post (info, result);
 }
 
 long
@@ -419,7 +439,7 @@ signal_post_thread (int tid, const siginfo_t *info)
   __tl_unlock ();
   if (info)
     signalfd_tell (SIGNAL_BIT (info->si_signo), pending);
-  return result;
+  return finish_post (info, result);
 }
 
 siginfo_t

@@ -443,6 +443,56 @@ test_continue_during_exec (int stop_signal, const char *name)
   check (status == 0, name, "status %#x", status);
 }
 
+static pthread_t sleeper;
+
+static void
+stop_by_kill (void)
+{
+  kill (getpid (), SIGSTOP);
+}
+
+static void
+stop_by_blocking_thread (void)
+{
+  sighold (SIGTSTP);
+  kill (0, SIGTSTP);
+}
+
+static void
+stop_by_pthread_kill (void)
+{
+  pthread_kill (sleeper, SIGSTOP);
+}
+
+static void *
+stop_sleeper (void *how)
+{
+  await_blocked (getpid ());
+  ((void (*) (void))how) ();
+  usleep (10 * LOOK_US);
+  _exit (0);
+}
+
+static void
+test_stop_by_other_thread (void (*how) (void), const char *name)
+{
+  pid_t child = fork ();
+  int stopped = -1;
+
+  if (child == 0)
+    {
+      setpgid (0, 0);
+      sleeper = pthread_self ();
+      start_thread (stop_sleeper, how);
+      sleep (SILENT_LIMIT_MS / 1000);
+      _exit (1);
+    }
+  waitpid (child, &stopped, WUNTRACED);
+  kill (child, SIGCONT);
+  int status = status_in_time (child);
+  check (WIFSTOPPED (stopped) && status == 0, name, "status %#x, then %#x", stopped, status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -458,6 +508,9 @@ main (int argc, char **argv)
   test_own_group ();
   test_continuing_timer ();
   test_pending_stop ();
+  test_stop_by_other_thread (stop_by_kill, "a sleep goes on after another thread's SIGSTOP");
+  test_stop_by_other_thread (stop_by_blocking_thread, "... or a SIGTSTP that its sender blocks");
+  test_stop_by_other_thread (stop_by_pthread_kill, "... or a stop for the sleeping thread");
   test_silent_server ();
   test_end_of_stopped_job ();
   test_continue_during_exec (SIGSTOP, "SIGCONT cancels a stop that came during an exec");
