@@ -79,6 +79,20 @@ S_proc_getsessionpgids (mach_port_t port, pid_t session, pidarray_t *pids,
   return list_pids (leads_group_of_session, session, pids, count);
 }
 
+/* The parent may wait for either group.  If PROCESS is a zombie, such a wait can free it.  */
+static void
+change_group (struct process *process, pid_t group)
+{
+  struct process *parent = process->parent;
+  const pid_t pid = process->pid, old = process->pgrp;
+
+  process->pgrp = group;
+  if (!parent || group == old)
+    return;
+  wait_child_changed (parent, pid, old);
+  wait_child_changed (parent, pid, group);
+}
+
 kern_return_t
 S_proc_setsid (mach_port_t port)
 {
@@ -89,7 +103,8 @@ S_proc_setsid (mach_port_t port)
   for (struct process *p = proc_server.processes; p; p = p->next)
     if (p->pgrp == self->pid)
       return HURD_EPERM;
-  self->pgrp = self->session = self->pid;
+  self->session = self->pid;
+  change_group (self, self->pid);
   return 0;
 }
 
@@ -144,7 +159,7 @@ S_proc_setpgrp (mach_port_t port, pid_t pid, pid_t group)
     return HURD_EPERM;
   if (group != process->pid && !group_exists_in_session (group, self->session))
     return HURD_EPERM;
-  process->pgrp = group;
+  change_group (process, group);
   return 0;
 }
 

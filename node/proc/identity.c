@@ -262,12 +262,12 @@ S_proc_reassign (mach_port_t port, mach_port_t task)
   if (stub)
     { /* somebody asked about the new task before this request came */
       struct process *parent = stub->parent;
-      const pid_t pid = stub->pid;
+      const pid_t pid = stub->pid, group = stub->pgrp;
 
       if (stub->child_declared || stub == proc_server.init)
         return HURD_EINVAL;
       process_free (stub);
-      wait_child_changed (parent, pid);
+      wait_child_changed (parent, pid, group);
     }
   wait_cancel (process, HURD_EINTR);
   usage_end_task (process);

@@ -323,11 +323,11 @@ process_ended (struct process *process, int signal)
   if (!process->parent || !process->child_declared)
     {
       struct process *parent = process->parent;
-      const pid_t pid = process->pid;
+      const pid_t pid = process->pid, group = process->pgrp;
 
       process_free (process);
       if (parent) /* the parent may be waiting for this child */
-        wait_child_changed (parent, pid);
+        wait_child_changed (parent, pid, group);
       return;
     }
   process_changed (process);
@@ -342,7 +342,7 @@ process_changed (struct process *process)
     return;
   if (process->life == LIFE_ZOMBIE || parent->wants_stopped_children)
     post_child_change (parent, process);
-  wait_child_changed (parent, process->pid);
+  wait_child_changed (parent, process->pid, process->pgrp);
 }
 
 void

@@ -267,8 +267,9 @@ void orphans_of (const struct process *ended);
 void orphans_hang_up (pid_t group);
 
 /* ---- wait.c */
-/* Answers the requests that wait for a change of PARENT's child CHILD.  CHILD may be gone.  */
-void wait_child_changed (struct process *parent, pid_t child);
+/* Answers the requests that wait for a change of PARENT's child CHILD, by its pid or by its process
+   GROUP.  CHILD may be gone, and the call may free it.  */
+void wait_child_changed (struct process *parent, pid_t child, pid_t group);
 /* Answers the requests that wait for the message port of PROCESS.  It now has one, or has
    ended.  */
 void wait_message_port (struct process *process);

@@ -260,7 +260,7 @@ S_proc_signal_ports (mach_port_t port, pid_t pid, mach_port_t *task, mach_port_t
 struct news
 {
   struct process *parent;
-  pid_t child;                /* the child that has changed */
+  pid_t child, group;         /* the child that has changed, and its process group */
   const struct waiter *stays; /* the last waiter whose search found nothing, or NULL */
   int error, status, sigcode;
   rusage_t used;
@@ -274,6 +274,7 @@ is_unconcerned (const struct waiter *waiter, const struct news *news)
 {
   return waiter->wanted == WANT_MESSAGE_PORT || waiter->who != news->parent
          || (waiter->pid > 0 && waiter->pid != news->child)
+         || (waiter->pid < -1 && waiter->pid != -news->group)
          || (news->stays && waiter->pid == news->stays->pid
              && waiter->options == news->stays->options);
 }
@@ -296,9 +297,9 @@ has_answer (struct waiter *waiter, void *cookie)
 }
 
 void
-wait_child_changed (struct process *parent, pid_t child)
+wait_child_changed (struct process *parent, pid_t child, pid_t group)
 {
-  struct news news = { parent, child };
+  struct news news = { parent, child, group };
   struct waiter *waiter;
 
   while ((waiter = take (has_answer, &news)))
@@ -306,7 +307,7 @@ wait_child_changed (struct process *parent, pid_t child)
       answer_child (waiter, news.error, news.status, news.sigcode, news.used,
                     news.error ? 0 : news.pid);
       free (waiter);
-      news = (struct news){ parent, child };
+      news = (struct news){ parent, child, group };
     }
 }
 

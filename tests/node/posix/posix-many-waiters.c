@@ -116,7 +116,7 @@ await_child (void *pid)
   return (void *)(long)(waitpid ((long)pid, NULL, 0) > 0);
 }
 
-enum awaiting { BY_LOOP, BY_THREADS_FOR_EACH, BY_THREADS_FOR_ANY };
+enum awaiting { BY_LOOP, BY_THREADS_FOR_EACH, BY_THREADS_FOR_GROUPS, BY_THREADS_FOR_ANY };
 
 /* Lets many children end together.  Returns the process server's time for that, or -1 if a status
    is missing.  */
@@ -132,13 +132,20 @@ measure_ends (enum awaiting awaiting)
 
   pipe (gate);
   for (int i = 0; i < CHILDREN; i++)
-    if ((children[i] = fork ()) == 0)
-      _exit (close (gate[1]) + read (gate[0], &found, 1));
+    {
+      if ((children[i] = fork ()) == 0)
+        _exit (close (gate[1]) + read (gate[0], &found, 1));
+      setpgid (children[i], 0);
+    }
   pthread_attr_init (&small);
   pthread_attr_setstacksize (&small, STACK_BYTES);
   for (int i = 0; awaiting != BY_LOOP && i < CHILDREN; i++)
-    pthread_create (&threads[i], &small, await_child,
-                    (void *)(long)(awaiting == BY_THREADS_FOR_EACH ? children[i] : -1));
+    {
+      const long wanted = awaiting == BY_THREADS_FOR_EACH     ? children[i]
+                          : awaiting == BY_THREADS_FOR_GROUPS ? -children[i]
+                                                              : -1;
+      pthread_create (&threads[i], &small, await_child, (void *)wanted);
+    }
   const long begun_ms = await_rest (server);
   close (gate[1]);
   for (int i = 0; i < CHILDREN; i++)
@@ -157,6 +164,8 @@ test_ends (void)
 
   check (loop_ms > 0 && each_ms > 0 && any_ms > 0, "each child's status comes once", "it does not");
   check_cost ("a thread for each child does not slow the process server", each_ms, loop_ms);
+  check_cost ("... nor does a thread for each process group", measure_ends (BY_THREADS_FOR_GROUPS),
+              loop_ms);
   check_cost ("... nor do many threads that wait for any child", any_ms, loop_ms);
 }
 

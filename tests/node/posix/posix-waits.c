@@ -271,6 +271,29 @@ test_ids_go_round (void)
   pthread_mutex_unlock (&mutex);
 }
 
+static void
+test_group_is_left (void)
+{
+  pid_t child = fork ();
+
+  if (child == 0)
+    {
+      while (getpgrp () != getpid ())
+        usleep (10000);
+      usleep (200000);
+      setpgid (0, getpgid (getppid ()));
+      sleep (10);
+      _exit (0);
+    }
+  setpgid (child, 0);
+  int result = waitpid (-child, NULL, 0), error = errno, status = -1;
+  kill (child, SIGKILL);
+  waitpid (child, &status, 0);
+  check (result < 0 && error == ECHILD && WIFSIGNALED (status),
+         "a wait for a group ends when its last child leaves it", "errno %d, status %#x", error,
+         status);
+}
+
 int
 main (void)
 {
@@ -284,5 +307,6 @@ main (void)
   test_far_timer ();
   test_queue_limit ();
   test_ids_go_round ();
+  test_group_is_left ();
   return check_result ("posix-waits");
 }
