@@ -23,6 +23,7 @@
 #include <limits.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <time.h>
 #include <mach/thread_switch.h>
@@ -33,10 +34,14 @@ enum {
   SHORT_WAIT_NS = 100 * NS_PER_MS,       /* a server may need longer to answer */
   ANSWER_LIMIT_NS = 1000 * NS_PER_MS,    /* for a direct question; then the server is late */
   LATE_ANSWER_LIMIT_NS = 20 * NS_PER_MS, /* the same for a late server */
-  PAUSE_PER_QUESTION
-  = 4,              /* the next direct question waits so many times as long as this one took */
-  RESEND_MS = 10,   /* after a server had no room for a request */
+  /* The next direct question waits so many times as long as this one took.  */
+  PAUSE_PER_QUESTION = 4,
+  RESEND_MS = 10,   /* after a server's port was full */
   GIVE_WAY_MS = 20, /* the longest time that other threads get for an optional answer */
+  /* A crowded server gets its refused questions again after a pause.  That is as long as the
+     refusals have lasted, within these bounds.  */
+  PAUSE_MIN_NS = 10 * NS_PER_MS,
+  PAUSE_MAX_PER_REFUSAL_NS = 20 * NS_PER_MS,
 };
 #define LATE_NS (5 * NS_PER_SECOND)     /* then a late server gets the whole time again */
 #define MEASURED_NS (5 * NS_PER_SECOND) /* then a line may have become slower */
@@ -51,6 +56,8 @@ struct round
   bool is_direct;  /* servers answer at once, even if the descriptor is not ready */
   long begin_ns;   /* of a direct round */
   long end_ns;     /* of another round, or FOREVER */
+  long refused_ns; /* when a crowded server first refused a question, or 0 */
+  long paused_ns;  /* when the present pause for such questions began, or 0 */
 };
 
 int
@@ -181,7 +188,10 @@ take_answer (const struct round *round, unsigned i, const struct select_reply *r
   else if (reply->head.RetCode == HURD_EINTR)
     ask (round, i); /* a signal to another process that shares the descriptor ends all requests */
   else if (reply->head.RetCode == HURD_EUSERS)
-    waited->question = QUESTION_UNSENT;
+    {
+      waited->question = QUESTION_UNSENT;
+      waited->was_refused = true;
+    }
   else if (fd->revents == 0) /* a descriptor's first answer counts */
     {
       fd->revents = events_of (reply->head.RetCode, reply->types, fd->events);
@@ -248,24 +258,55 @@ end_of_round (const struct round *round)
   return end_ns;
 }
 
+/* Returns when to send the refused questions again: a monotonic time or FOREVER.  */
+static long
+end_of_pause (struct round *round)
+{
+  long refused = 0;
+
+  for (unsigned i = 0; i < round->count; i++)
+    refused += round->waited[i].question == QUESTION_UNSENT && round->waited[i].was_refused;
+  if (refused == 0)
+    return FOREVER;
+  if (round->paused_ns == 0)
+    round->paused_ns = posix_monotonic_ns ();
+  if (round->refused_ns == 0)
+    round->refused_ns = round->paused_ns;
+  long lasted_ns = MAX (round->paused_ns - round->refused_ns, PAUSE_MIN_NS);
+  return round->paused_ns + MIN (lasted_ns, refused * PAUSE_MAX_PER_REFUSAL_NS);
+}
+
+static long
+ms_until (long end_ns)
+{
+  if (end_ns == FOREVER)
+    return LONG_MAX;
+  long left_ns = end_ns - posix_monotonic_ns ();
+  return left_ns < 0 ? 0 : (left_ns + NS_PER_MS - 1) / NS_PER_MS;
+}
+
 /* Returns how many milliseconds to wait for the next answer, or FOREVER.  */
 static long
-wait_ms (const struct round *round, long end_ns)
+wait_ms (struct round *round, long end_ns)
 {
-  long left_ms
-      = end_ns == FOREVER ? LONG_MAX : (end_ns - posix_monotonic_ns () + NS_PER_MS - 1) / NS_PER_MS;
+  const long end_ms = ms_until (end_ns), pause_ms = ms_until (end_of_pause (round));
+  long left_ms = MIN (end_ms, pause_ms);
 
   for (unsigned i = 0; i < round->count && left_ms > RESEND_MS; i++)
-    if (round->waited[i].question == QUESTION_UNSENT)
+    if (round->waited[i].question == QUESTION_UNSENT && !round->waited[i].was_refused)
       left_ms = RESEND_MS;
-  return left_ms == LONG_MAX ? FOREVER : left_ms < 0 ? 0 : left_ms;
+  return left_ms == LONG_MAX ? FOREVER : left_ms;
 }
 
 static void
-send_unsent (const struct round *round)
+send_unsent (struct round *round)
 {
+  bool pauses = round->paused_ns != 0 && posix_monotonic_ns () < end_of_pause (round);
+
+  if (!pauses)
+    round->paused_ns = 0;
   for (unsigned i = 0; i < round->count; i++)
-    if (round->waited[i].question == QUESTION_UNSENT)
+    if (round->waited[i].question == QUESTION_UNSENT && !(pauses && round->waited[i].was_refused))
       (round->waited[i].open_port->queue ? look_at_queue : ask) (round, i);
 }
 
@@ -374,7 +415,7 @@ catch_up (const struct round *round, int domain)
 /* Sends the questions, and receives answers until the round is over.  False if a signal ended it.
    No signal ends a direct round, or frequent signals would hide all answers of a slow server.  */
 static bool
-collect (const struct round *round)
+collect (struct round *round)
 {
   long end_ns;
 
@@ -475,7 +516,8 @@ keep_hurried (struct waited *waited, unsigned count, long begin_ns, long end_ns)
 
   for (unsigned i = 0; i < count; i++)
     {
-      if (waited[i].types && had_chance (waited[i].open_port, begin_ns, end_ns))
+      if (waited[i].types && !waited[i].was_refused
+          && had_chance (waited[i].open_port, begin_ns, end_ns))
         waited[i].types = 0;
       found |= waited[i].types != 0;
     }

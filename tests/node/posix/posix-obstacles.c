@@ -6,12 +6,14 @@
 #include <hurd/fs.h>
 #include <hurd_abi.h>
 #include <limits.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/statfs.h>
 #include <sys/wait.h>
 #include "check.h"
+#include "false_server.h"
 #include "silent.h"
 
 #define FOLDER "/tmp/obstacles"
@@ -206,19 +208,14 @@ serve_crowded_program (void *port)
 {
   mach_port_t file = file_name_lookup ("/bin/true", O_RDONLY, 0);
   struct message request[4];
-  mig_reply_header_t reply;
 
   for (bool refuses = true;; refuses = !refuses)
     {
       mach_msg (&request->head, MACH_RCV_MSG, 0, sizeof request, (long)port, 0, MACH_PORT_NULL);
-      if (!refuses)
-        {
-          forward (&request->head, file);
-          continue;
-        }
-      mig_reply_setup (&request->head, &reply.Head);
-      reply.RetCode = HURD_EUSERS;
-      mach_msg (&reply.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+      if (refuses)
+        reply_error (&request->head, HURD_EUSERS);
+      else
+        forward (&request->head, file);
     }
   return NULL;
 }
@@ -231,6 +228,50 @@ test_crowded_program (void)
   start_thread (serve_crowded_program, (void *)(long)port);
   int error = ask_exec (port, NULL, 0);
   check (error == 0, "the exec server asks a crowded server again", "error %#x", error);
+}
+
+static _Atomic int refused_polls;
+
+/* Refuses each request to the port set SET that would wait.  Passes the others on to a file that is
+   always ready.  */
+static void *
+serve_crowded_polls (void *set)
+{
+  enum { IO_SELECT = 21012 };
+  mach_port_t file = file_name_lookup ("/dev/null", O_RDONLY, 0);
+  struct message request;
+
+  while (receive ((long)set, &request, SILENT_LIMIT_MS))
+    if (request.head.msgh_id == IO_SELECT)
+      {
+        refused_polls++;
+        reply_error (&request.head, HURD_EUSERS);
+      }
+    else
+      forward (&request.head, file);
+  return NULL;
+}
+
+static void
+test_crowded_poll (void)
+{
+  enum { FILES = 50, POLL_MS = 1000, TRIES_MAX = 12 };
+  struct pollfd files[FILES];
+  mach_port_t set;
+
+  mach_port_allocate (mach_task_self (), MACH_PORT_RIGHT_PORT_SET, &set);
+  start_thread (serve_crowded_polls, (void *)(long)set);
+  for (int i = 0; i < FILES; i++)
+    {
+      mach_port_t port = silent_port ();
+
+      mach_port_move_member (mach_task_self (), port, set);
+      files[i] = (struct pollfd){ openport (port, O_RDONLY), POLLIN };
+    }
+  int ready = poll (files, FILES, POLL_MS);
+  check (refused_polls > FILES && refused_polls <= FILES * TRIES_MAX,
+         "poll asks a crowded server less and less often", "%d times", refused_polls);
+  check (ready == FILES, "... and finds its ready files in the end", "%d files", ready);
 }
 
 int
@@ -247,6 +288,7 @@ main (void)
   test_slow_mount ();
   test_crowded_server ();
   test_crowded_program ();
+  test_crowded_poll ();
   waitpid (child, &status, 0);
   check (status == 0, "a program starts below a silent directory", "status %#x", status);
   system ("cd /; settrans -fg " FOLDER "/live; rm -r " FOLDER);
