@@ -7,7 +7,7 @@
 #define STUCK_TICKS 2         /* a send into the kernel that lasts longer gets a second leader */
 #define YOUNG_TICKS 2         /* an unused send-once right that is older is watched for its death */
 #define ADOPTED_ASK_TICKS 64  /* between two questions whether an adopted port still has senders */
-#define SPARE_PROXIES_MAX 256 /* used ports that are kept for the next proxies */
+#define SPARE_PROXIES_MAX 256 /* used ports that an idle tracer keeps for the next proxies */
 #define IDLE_LEADERS_MAX 8    /* threads that are kept for the next send that lasts long */
 #define SENDERS_MAX 512       /* threads that wait for room in a port, each with one message */
 #define ABORTERS_MAX 4        /* threads that interrupt calls in the kernel */

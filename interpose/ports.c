@@ -264,8 +264,7 @@ proxy_free (struct ports *ports, struct proxy *proxy)
   uint32_t makes = proxy->makes;
 
   map_remove (&ports->proxies, port);
-  if (ports->spares >= SPARE_PROXIES_MAX || proxy->paused || proxy->interrupted
-      || proxy->notify != MACH_PORT_NULL)
+  if (proxy->paused || proxy->interrupted || proxy->notify != MACH_PORT_NULL)
     {
       proxy_destroy_ports (ports, proxy);
       free (proxy);
@@ -277,6 +276,19 @@ proxy_free (struct ports *ports, struct proxy *proxy)
   proxy->next = ports->spare;
   ports->spare = proxy;
   ports->spares++;
+}
+
+void
+ports_end_spare (struct ports *ports)
+{
+  struct proxy *proxy = ports->spare;
+
+  if (ports->spares <= SPARE_PROXIES_MAX)
+    return;
+  ports->spare = proxy->next;
+  ports->spares--;
+  mach_port_mod_refs (mach_task_self (), proxy->port, MACH_PORT_RIGHT_RECEIVE, -1);
+  free (proxy);
 }
 
 void

@@ -45,18 +45,22 @@ lead (struct interposer *interposer, struct leader *leader)
 {
   while (interposer->leader == leader)
     {
+      mach_msg_option_t option;
       mach_msg_return_t result;
 
       /* A right of ours would delay no-senders beyond a task's next message.  */
       ports_drop_extras (&interposer->ports);
       ports_clean (&interposer->ports);
+      option = interposer->ports.spares > SPARE_PROXIES_MAX ? MACH_RCV_TIMEOUT : 0;
       pthread_mutex_unlock (&interposer->lock);
-      result = receiver_next (&leader->receiver, interposer->ports.set, 0, 0);
+      result = receiver_next (&leader->receiver, interposer->ports.set, option, 0);
       if (result == MACH_MSG_SUCCESS)
         sendable_make (leader->receiver.buffer);
       pthread_mutex_lock (&interposer->lock);
       if (result == MACH_MSG_SUCCESS)
         relay_message (interposer, leader->receiver.buffer);
+      else
+        ports_end_spare (&interposer->ports);
     }
 }
 
