@@ -36,12 +36,12 @@ enum {
   LATE_ANSWER_LIMIT_NS = 20 * NS_PER_MS, /* the same for a late server */
   /* The next direct question waits so many times as long as this one took.  */
   PAUSE_PER_QUESTION = 4,
-  RESEND_MS = 10,   /* after a server's port was full */
-  GIVE_WAY_MS = 20, /* the longest time that other threads get for an optional answer */
-  /* A crowded server gets its refused questions again after a pause.  That is as long as the
-     refusals have lasted, within these bounds.  */
-  PAUSE_MIN_NS = 10 * NS_PER_MS,
-  PAUSE_MAX_PER_REFUSAL_NS = 20 * NS_PER_MS,
+  GIVE_WAY_MS = 20,   /* the longest time that other threads get for an optional answer */
+  QUEUE_LOOK_MS = 10, /* between two looks at a message queue */
+  /* If servers have no room for questions, these are sent again after a pause.  It is as long as
+     the refusals have lasted, within these bounds.  */
+  RESEND_MIN_NS = 10 * NS_PER_MS,
+  RESEND_MAX_PER_PORT_NS = 20 * NS_PER_MS,
 };
 #define LATE_NS (5 * NS_PER_SECOND)     /* then a late server gets the whole time again */
 #define MEASURED_NS (5 * NS_PER_SECOND) /* then a line may have become slower */
@@ -56,7 +56,7 @@ struct round
   bool is_direct;  /* servers answer at once, even if the descriptor is not ready */
   long begin_ns;   /* of a direct round */
   long end_ns;     /* of another round, or FOREVER */
-  long refused_ns; /* when a crowded server first refused a question, or 0 */
+  long refused_ns; /* when a server first had no room for a question, or 0 */
   long paused_ns;  /* when the present pause for such questions began, or 0 */
 };
 
@@ -112,7 +112,7 @@ make_reply_port (struct waited *waited, mach_port_t set)
 }
 
 /* No server knows the state of a message queue.  Its question stays unsent while the queue is not
-   ready, so the round looks again after RESEND_MS.  */
+   ready, so the round looks again after QUEUE_LOOK_MS.  */
 static void
 look_at_queue (const struct round *round, unsigned i)
 {
@@ -258,22 +258,28 @@ end_of_round (const struct round *round)
   return end_ns;
 }
 
-/* Returns when to send the refused questions again: a monotonic time or FOREVER.  */
+/* Returns when to send the refused questions again: a monotonic time or FOREVER.  Duplicates of a
+   descriptor can fill its port themselves, so a row of them counts once.  */
 static long
 end_of_pause (struct round *round)
 {
-  long refused = 0;
+  const struct open_port *last = NULL;
+  long ports = 0;
 
-  for (unsigned i = 0; i < round->count; i++)
-    refused += round->waited[i].question == QUESTION_UNSENT && round->waited[i].was_refused;
-  if (refused == 0)
+  for (const struct waited *at = round->waited; at < round->waited + round->count; at++)
+    if (at->question == QUESTION_UNSENT && !at->open_port->queue && at->open_port != last)
+      {
+        last = at->open_port;
+        ports++;
+      }
+  if (ports == 0)
     return FOREVER;
   if (round->paused_ns == 0)
     round->paused_ns = posix_monotonic_ns ();
   if (round->refused_ns == 0)
     round->refused_ns = round->paused_ns;
-  long lasted_ns = MAX (round->paused_ns - round->refused_ns, PAUSE_MIN_NS);
-  return round->paused_ns + MIN (lasted_ns, refused * PAUSE_MAX_PER_REFUSAL_NS);
+  long lasted_ns = MAX (round->paused_ns - round->refused_ns, RESEND_MIN_NS);
+  return round->paused_ns + MIN (lasted_ns, ports * RESEND_MAX_PER_PORT_NS);
 }
 
 static long
@@ -292,9 +298,9 @@ wait_ms (struct round *round, long end_ns)
   const long end_ms = ms_until (end_ns), pause_ms = ms_until (end_of_pause (round));
   long left_ms = MIN (end_ms, pause_ms);
 
-  for (unsigned i = 0; i < round->count && left_ms > RESEND_MS; i++)
-    if (round->waited[i].question == QUESTION_UNSENT && !round->waited[i].was_refused)
-      left_ms = RESEND_MS;
+  for (unsigned i = 0; i < round->count && left_ms > QUEUE_LOOK_MS; i++)
+    if (round->waited[i].question == QUESTION_UNSENT && round->waited[i].open_port->queue)
+      left_ms = QUEUE_LOOK_MS;
   return left_ms == LONG_MAX ? FOREVER : left_ms;
 }
 
@@ -306,8 +312,10 @@ send_unsent (struct round *round)
   if (!pauses)
     round->paused_ns = 0;
   for (unsigned i = 0; i < round->count; i++)
-    if (round->waited[i].question == QUESTION_UNSENT && !(pauses && round->waited[i].was_refused))
-      (round->waited[i].open_port->queue ? look_at_queue : ask) (round, i);
+    if (round->waited[i].question == QUESTION_UNSENT && round->waited[i].open_port->queue)
+      look_at_queue (round, i);
+    else if (round->waited[i].question == QUESTION_UNSENT && !pauses)
+      ask (round, i);
 }
 
 static mach_msg_return_t
