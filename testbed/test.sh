@@ -19,7 +19,7 @@ quick_worlds=500
 # memory. Or they repeat other tests under faults or a tracer, or add to a scenario that always runs.
 long_tests='overload swarm storm mmap-stress garbage cache-memory'
 long_tests+=' dirty-pages unread greedy-peers posix-shortage-crowds posix-shortage-disks'
-long_tests+=' posix-shortage-hidden traced-tests demo-under-faults'
+long_tests+=' posix-shortage-hidden posix-mass-close posix-many-waiters traced-tests demo-under-faults'
 long_tests+=' rpctrace-attach rpctrace-output rpctrace-races rpctrace-servers remote-exec on-limits'
 
 # These tests of the host only compute, and their clocks are simulated. They run at a low priority,
