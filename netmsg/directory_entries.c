@@ -6,8 +6,6 @@
 
 #include <string.h>
 
-enum { NAME_LENGTH_MAX = 255 };
-
 /* The Hurd's struct dirent up to its name, which ends with a zero byte.  */
 struct [[gnu::packed]] entry_head
 {
@@ -16,12 +14,14 @@ struct [[gnu::packed]] entry_head
   uint8_t type, name_length;
 };
 
+/* Some programs go by the length in HEAD, and others by the zero byte.  */
 static bool
-is_file_name (const char *name, size_t room)
+has_file_name (const struct entry_head *head, const char *name)
 {
-  size_t length = strnlen (name, room);
+  const size_t room = head->bytes - sizeof *head, length = head->name_length;
 
-  return length > 0 && length < room && length <= NAME_LENGTH_MAX && !memchr (name, '/', length);
+  return length > 0 && length < room && strnlen (name, room) == length
+         && !memchr (name, '/', length);
 }
 
 static bool
@@ -33,25 +33,32 @@ are_entries (const char *data, size_t bytes)
     {
       memcpy (&head, data, sizeof head);
       if (head.bytes < sizeof head || head.bytes > bytes
-          || (head.number != 0 && !is_file_name (data + sizeof head, head.bytes - sizeof head)))
+          || (head.number != 0 && !has_file_name (&head, data + sizeof head)))
         return false;
     }
   return bytes == 0;
 }
 
+static bool
+has_entries (const mach_msg_header_t *reply)
+{
+  const uint8_t *body = (const uint8_t *)reply + WIRE_HEADER_BYTES;
+  struct wire_item list;
+
+  if (!message_item (reply, 1, &list) || list.ports)
+    return false;
+  const void *data = list.is_inline ? body + list.data_offset
+                                    : (const void *)(uintptr_t)wire_get_address (body, &list);
+  return are_entries (data, list.bytes);
+}
+
 void
 directory_entries_check (mach_msg_header_t *message)
 {
-  const int32_t error = WIRE_EIO;
-  uint8_t *body = (uint8_t *)message + WIRE_HEADER_BYTES;
-  struct wire_item code, list;
+  mig_reply_header_t *reply = (mig_reply_header_t *)message;
 
-  if (message->msgh_id != DIR_READDIR + REPLY_OFFSET || !message_item (message, 1, &list)
-      || list.ports || !message_item (message, 0, &code) || !code.is_inline || code.ports
-      || code.bytes != sizeof error)
-    return; /* it has no entries, or the client's stub refuses it */
-  const void *data = list.is_inline ? body + list.data_offset
-                                    : (const void *)(uintptr_t)wire_get_address (body, &list);
-  if (!are_entries (data, list.bytes))
-    memcpy (body + code.data_offset, &error, sizeof error);
+  if (message->msgh_id == DIR_READDIR + REPLY_OFFSET && message->msgh_size >= sizeof *reply
+      && type_is_one_int (&reply->RetCodeType) && reply->RetCode == KERN_SUCCESS
+      && !has_entries (message))
+    reply->RetCode = WIRE_EIO;
 }

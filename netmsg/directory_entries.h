@@ -8,8 +8,8 @@
 
 #include <mach.h>
 
-/* Puts the error EIO into MESSAGE, if that is a reply to dir_readdir with a malformed entry.  The
-   memory in MESSAGE must be netmsg's own, and stays the message's.  */
+/* Puts the error EIO into MESSAGE, if that is a reply to dir_readdir with a malformed list or name.
+   The memory in MESSAGE must be netmsg's own.  The receiver still gets it, and frees it.  */
 void directory_entries_check (mach_msg_header_t *message);
 
 #endif

@@ -474,6 +474,13 @@ file_cache_finish (struct file_caches *caches, struct pending *pending, mach_msg
           &pending->asker); /* the server has gone, and the asker hears it in the same way */
       mach_msg_destroy (message);
     }
+  else if (pending->kind != PENDING_LOOKUP
+           && message->msgh_id != pending->asker.request + REPLY_OFFSET)
+    {
+      /* The asker would get the right id, but the checks for that id have not seen the answer.  */
+      answer_error (&pending->asker, WIRE_EIO);
+      mach_msg_destroy (message);
+    }
   else if (pending->kind == PENDING_CHANGE)
     file_changes_finish (caches, pending, message);
   else if (pending->kind == PENDING_LOOKUP && message->msgh_id == DIR_LOOKUP + REPLY_OFFSET)

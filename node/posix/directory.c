@@ -41,8 +41,8 @@ is_file_name (const char *name, size_t length)
   return length > 0 && !memchr (name, '/', length) && !memchr (name, '\0', length);
 }
 
-/* Sets *ENTRY to the next entry of a server's answer.  False at its end, or if the entry is
-   malformed.  */
+/* Sets *ENTRY to the next entry of a server's answer.  False at its end, or if the entry or
+   its name is malformed.  */
 static bool
 next_entry (const char *data, size_t size, size_t *at, const struct hurd_dirent **entry)
 {

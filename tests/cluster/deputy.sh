@@ -31,11 +31,17 @@ equal "a peer cannot leave a third machine's directory in a file, for a later se
 equal "... but it can bind a socket of that machine there, or of the file's machine" $'error 0\nerror 0' \
 	"$(on 1 'for m in fourth third; do /tests/cluster/wanderer bind /third/tmp/$m /$m/servers/socket/1; done')"
 
-on 4 '(/tests/cluster/false-name /photos ../planted &) | read _; (/tests/cluster/false-name /honest name &) | read _' ||
-	bail_out "node 4 has servers that list one name each"
-equal "an ordinary name is listed" 'name name' "$(on 1 '/tests/cluster/false-name /fourth/honest; ls /fourth/honest' | xargs)"
-equal "netmsg passes on no name with a slash" 'error 5' "$(on 1 '/tests/cluster/false-name /fourth/photos')"
-fails_with "... and the C library takes none from a local server" 4 'I/O error' 'ls -a /photos'
+false_name=/tests/cluster/false-name
+on 4 "for words in 'honest name' 'photos ../planted' 'id ../planted id' 'type ../planted type' 'length ../planted length'; do
+	($false_name /\$words &) | read _ || exit; done" || bail_out "node 4 has servers that list one name each"
+equal "an ordinary name is listed" 'name name' "$(on 1 "$false_name /fourth/honest; ls /fourth/honest" | xargs)"
+equal "netmsg passes on no name with a slash" 'error 5' "$(on 1 "$false_name /fourth/photos")"
+for trick in type length; do
+	equal "... nor behind a false $trick" 'error 5' "$(on 1 "$false_name /fourth/$trick")"
+done
+fails_with "the C library takes no such name from a local server" 4 'I/O error' 'ls -a /photos'
+on 4 'netmsg stop; netmsg -s /id' && on 1 'settrans -afg /fourth netmsg node4' || bail_out "node 1 mounts a false server"
+equal "a mount's cache passes on no answer with a false id" 'error 5' "$(on 1 "$false_name /fourth")"
 
 # Node 3's new server knows no promises, so its netmsg follows node 2's paths name by name.
 {

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* false-name DIRECTORY NAME: serves DIRECTORY, lists NAME in it, and prints a line when ready.
+/* false-name DIRECTORY NAME [TRICK]: serves DIRECTORY, lists NAME in it, and prints a line when
+   ready.  TRICK hides the name from a careless check: `id', `type' or `length'.
    false-name DIRECTORY: prints the first name in DIRECTORY, without the C library's checks.  */
 #include "tests/node/posix/false_server.h"
 #include "tests/node/posix/silent.h"
@@ -8,7 +9,10 @@
 #include <hurd/fs.h>
 #include <stdio.h>
 
-enum { DIR_READDIR = 20019, ENTRY_BYTES = 64, ERRNO_MASK = 0xffff };
+enum { FILE_NOTICE_CHANGES = 20010, DIR_NOTICE_CHANGES = 20026 };
+enum { DIR_READDIR = 20019, FILE_REPARENT = 20031 };
+enum { IO_STAT = 21013, IO_RESTRICT_AUTH = 21015, IO_IDENTITY = 21029 };
+enum { ENTRY_BYTES = 64, ERRNO_MASK = 0xffff };
 
 static int
 print_first_name (const char *path)
@@ -25,30 +29,47 @@ print_first_name (const char *path)
   return 0;
 }
 
-/* Answers REQUEST with one entry.  Its name is NAME, or it is the end if NAME is NULL.  */
+/* Answers REQUEST with an entry for NAME, or with no entry if NAME is NULL.  */
 static void
-reply_entry (const mach_msg_header_t *request, const char *name)
+reply_entry (const mach_msg_header_t *request, const char *name, const char *trick)
 {
-  static long memory[ENTRY_BYTES / sizeof (long)];
-  struct hurd_dirent *entry = (struct hurd_dirent *)memory;
   struct
   {
     mig_reply_header_t head;
     mach_msg_type_t data_type;
-    void *data;
-    mach_msg_type_t count_type;
-    long count;
-  } reply = { .data_type = { .msgt_name = MACH_MSG_TYPE_CHAR,
-                             .msgt_size = 8,
-                             .msgt_number = name ? ENTRY_BYTES : 0,
-                             .msgt_longform = TRUE },
-              .data = memory,
-              .count_type = ITEM (MACH_MSG_TYPE_INTEGER_32, 32, 1),
-              .count = name != NULL };
+    long rest[ENTRY_BYTES / sizeof (long) + 2]; /* the entry, and the item that counts it */
+  } reply = { .data_type = ITEM (MACH_MSG_TYPE_CHAR, 8, name ? ENTRY_BYTES : 0) };
+  struct hurd_dirent *entry = (struct hurd_dirent *)reply.rest;
+  long *count_item = reply.rest + reply.data_type.msgt_number / sizeof (long);
 
-  *entry = (struct hurd_dirent){ .d_ino = 1, .d_reclen = ENTRY_BYTES };
+  mig_reply_setup (request, &reply.head.Head);
+  reply.head.Head.msgh_id += strcmp (trick, "id") == 0;
+  reply.head.RetCode = 0;
+  reply.data_type.msgt_longform = TRUE;
+  reply.data_type.msgt_deallocate = strcmp (trick, "type") == 0;
   if (name)
-    entry->d_namlen = strlen (strcpy (entry->d_name, name));
+    {
+      *entry = (struct hurd_dirent){ .d_ino = 1, .d_reclen = ENTRY_BYTES };
+      entry->d_namlen = strlen (strcpy (entry->d_name, name));
+      if (strcmp (trick, "length") == 0)
+        entry->d_name[1] = '\0';
+    }
+  memcpy (count_item, &(mach_msg_type_t)ITEM (MACH_MSG_TYPE_INTEGER_32, 32, 1), sizeof (long));
+  count_item[1] = name != NULL;
+  mach_msg (&reply.head.Head, MACH_SEND_MSG, (char *)(count_item + 2) - (char *)&reply, 0,
+            MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+static void
+reply_port (const mach_msg_header_t *request, mach_port_t port)
+{
+  struct
+  {
+    mig_reply_header_t head;
+    mach_msg_type_t type;
+    long port;
+  } reply = { .type = ITEM (MACH_MSG_TYPE_COPY_SEND, 64, 1), .port = port };
+
   mig_reply_setup (request, &reply.head.Head);
   reply.head.Head.msgh_bits |= MACH_MSGH_BITS_COMPLEX;
   reply.head.RetCode = 0;
@@ -58,7 +79,6 @@ reply_entry (const mach_msg_header_t *request, const char *name)
 int
 main (int argc, char **argv)
 {
-  enum { IO_STAT = 21013 };
   mach_port_t own = silent_port (), real = file_name_lookup ("/etc", O_RDONLY, 0);
   struct message request[4];
 
@@ -76,9 +96,16 @@ main (int argc, char **argv)
         reply_lookup (&request->head, FS_RETRY_NORMAL, "", own);
         break;
       case DIR_READDIR: /* the first item is the number of the first entry */
-        reply_entry (&request->head, request->right.name == 0 ? argv[2] : NULL);
+        reply_entry (&request->head, request->right.name == 0 ? argv[2] : NULL, argv[3] ?: "");
         break;
+      case FILE_REPARENT:
+      case IO_RESTRICT_AUTH:
+        reply_port (&request->head, own);
+        break;
+      case FILE_NOTICE_CHANGES: /* a mount caches only with these */
+      case DIR_NOTICE_CHANGES:
       case IO_STAT:
+      case IO_IDENTITY:
         forward (&request->head, real);
         break;
       default:
