@@ -52,12 +52,13 @@ struct round
   struct waited *waited;
   struct pollfd *fds;
   unsigned count;
-  mach_port_t set; /* of the reply ports */
-  bool is_direct;  /* servers answer at once, even if the descriptor is not ready */
-  long begin_ns;   /* of a direct round */
-  long end_ns;     /* of another round, or FOREVER */
-  long refused_ns; /* when a server first had no room for a question, or 0 */
-  long paused_ns;  /* when the present pause for such questions began, or 0 */
+  mach_port_t set;      /* of the reply ports */
+  bool is_direct;       /* servers answer at once, even if the descriptor is not ready */
+  long begin_ns;        /* of a direct round */
+  long end_ns;          /* of another round, or FOREVER */
+  long refused_ns;      /* when a server first had no room for a question, or 0 */
+  long paused_ns;       /* when the present pause for such questions began, or 0 */
+  bool has_paused_long; /* so it may have missed an event */
 };
 
 int
@@ -188,10 +189,7 @@ take_answer (const struct round *round, unsigned i, const struct select_reply *r
   else if (reply->head.RetCode == HURD_EINTR)
     ask (round, i); /* a signal to another process that shares the descriptor ends all requests */
   else if (reply->head.RetCode == HURD_EUSERS)
-    {
-      waited->question = QUESTION_UNSENT;
-      waited->was_refused = true;
-    }
+    waited->question = QUESTION_UNSENT;
   else if (fd->revents == 0) /* a descriptor's first answer counts */
     {
       fd->revents = events_of (reply->head.RetCode, reply->types, fd->events);
@@ -259,7 +257,7 @@ end_of_round (const struct round *round)
 }
 
 /* Returns when to send the refused questions again: a monotonic time or FOREVER.  Duplicates of a
-   descriptor can fill its port themselves, so a row of them counts once.  */
+   descriptor can fill its port themselves, so adjacent ones count once.  */
 static long
 end_of_pause (struct round *round)
 {
@@ -279,7 +277,9 @@ end_of_pause (struct round *round)
   if (round->refused_ns == 0)
     round->refused_ns = round->paused_ns;
   long lasted_ns = MAX (round->paused_ns - round->refused_ns, RESEND_MIN_NS);
-  return round->paused_ns + MIN (lasted_ns, ports * RESEND_MAX_PER_PORT_NS);
+  long pause_ns = MIN (lasted_ns, ports * RESEND_MAX_PER_PORT_NS);
+  round->has_paused_long |= pause_ns > SHORT_WAIT_NS;
+  return round->paused_ns + pause_ns;
 }
 
 static long
@@ -524,8 +524,7 @@ keep_hurried (struct waited *waited, unsigned count, long begin_ns, long end_ns)
 
   for (unsigned i = 0; i < count; i++)
     {
-      if (waited[i].types && !waited[i].was_refused
-          && had_chance (waited[i].open_port, begin_ns, end_ns))
+      if (waited[i].types && had_chance (waited[i].open_port, begin_ns, end_ns))
         waited[i].types = 0;
       found |= waited[i].types != 0;
     }
@@ -601,9 +600,10 @@ poll_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeo
   found = run_round (&round);
   if (found == -EINTR)
     return ask_after_signal (waited, fds, count);
-  if (found > 0 ? keep_unheard (waited, count, begin_ns)
-                : found == 0 && timeout_ns != FOREVER
-                      && keep_hurried (waited, count, begin_ns, round.end_ns))
+  if (found > 0
+          ? keep_unheard (waited, count, begin_ns)
+          : found == 0 && timeout_ns != FOREVER
+                && (round.has_paused_long || keep_hurried (waited, count, begin_ns, round.end_ns)))
     return ask_directly (waited, fds, count);
   return found;
 }

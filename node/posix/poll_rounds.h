@@ -18,7 +18,6 @@ struct waited
   /* The question that has no answer yet.  KEPT: the server has seen it, and waits for an event.  */
   enum { QUESTION_NONE, QUESTION_UNSENT, QUESTION_SENT, QUESTION_KEPT } question;
   bool is_optional; /* a direct round does not wait for the answer */
-  bool was_refused; /* a crowded server had no room to keep a question */
 };
 
 /* Returns the SELECT_* that stand for poll's EVENTS.  */
