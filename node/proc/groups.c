@@ -79,7 +79,8 @@ S_proc_getsessionpgids (mach_port_t port, pid_t session, pidarray_t *pids,
   return list_pids (leads_group_of_session, session, pids, count);
 }
 
-/* The parent may wait for either group.  If PROCESS is a zombie, such a wait can free it.  */
+/* Moves PROCESS into GROUP, and answers its parent's waits for either group.  PROCESS may be gone
+   afterwards, if it is a zombie.  */
 static void
 change_group (struct process *process, pid_t group)
 {

@@ -260,12 +260,24 @@ S_proc_signal_ports (mach_port_t port, pid_t pid, mach_port_t *task, mach_port_t
 struct news
 {
   struct process *parent;
-  pid_t child, group;         /* the child that has changed, and its process group */
-  const struct waiter *stays; /* the last waiter whose search found nothing, or NULL */
+  pid_t child, group;     /* the child that has changed, and its process group */
+  uint32_t vain_searches; /* bits of search_bit */
   int error, status, sigcode;
   rusage_t used;
   pid_t pid;
 };
+
+/* Returns the same bit for two waiters that the same news concerns, if their searches are equal.  */
+static uint32_t
+search_bit (const struct waiter *waiter)
+{
+  const unsigned children = waiter->pid > 0 ? 0 : waiter->pid == 0 ? 1 : waiter->pid == -1 ? 2 : 3;
+  const unsigned changes = (waiter->options & HURD_WEXITED ? 1 : 0)
+                           + (waiter->options & HURD_WSTOPPED ? 2 : 0)
+                           + (waiter->options & HURD_WCONTINUED ? 4 : 0);
+
+  return 1u << (8 * children + changes);
+}
 
 /* Returns true if it is clear without a search that NEWS cannot answer WAITER.  A thousand threads
    can wait.  A search for each of them at each child's end would stop this server for minutes.  */
@@ -275,8 +287,7 @@ is_unconcerned (const struct waiter *waiter, const struct news *news)
   return waiter->wanted == WANT_MESSAGE_PORT || waiter->who != news->parent
          || (waiter->pid > 0 && waiter->pid != news->child)
          || (waiter->pid < -1 && waiter->pid != -news->group)
-         || (news->stays && waiter->pid == news->stays->pid
-             && waiter->options == news->stays->options);
+         || news->vain_searches & search_bit (waiter);
 }
 
 static bool
@@ -292,7 +303,7 @@ has_answer (struct waiter *waiter, void *cookie)
                     : look (waiter->who, waiter->pid, waiter->options, &news->status,
                             &news->sigcode, &news->used, &news->pid);
   if (news->error == HURD_EWOULDBLOCK)
-    news->stays = waiter;
+    news->vain_searches |= search_bit (waiter);
   return news->error != HURD_EWOULDBLOCK;
 }
 

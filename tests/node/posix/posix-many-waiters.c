@@ -113,7 +113,9 @@ test_pollers (void)
 static void *
 await_child (void *pid)
 {
-  return (void *)(long)(waitpid ((long)pid, NULL, 0) > 0);
+  static _Atomic unsigned calls; /* neighbours differ in their options */
+
+  return (void *)(long)(waitpid ((long)pid, NULL, calls++ % 2 ? WUNTRACED : 0) > 0);
 }
 
 enum awaiting { BY_LOOP, BY_THREADS_FOR_EACH, BY_THREADS_FOR_GROUPS, BY_THREADS_FOR_ANY };
