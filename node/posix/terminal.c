@@ -13,6 +13,7 @@
 #include <sys/ioctl.h>
 #include <termios.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <hurd/io.h>
 #include <hurd/process.h>
 #include <hurd/tioctl.h>
@@ -266,7 +267,7 @@ readable (mach_port_t port, int *count)
   vm_size_t amount = 0;
   int error = PERSISTENT (io_readable (port, &amount));
 
-  *count = amount;
+  *count = amount < INT_MAX ? amount : INT_MAX;
   return error;
 }
 

@@ -42,7 +42,14 @@ reply_room (data_t *data, mach_msg_type_number_t *count, size_t bytes, bool fill
   return 0;
 }
 
-/* Returns how many bytes can be read at OFFSET, at most WANTED.  */
+static uint64_t
+bytes_behind (const struct node *node, int64_t offset)
+{
+  uint64_t size = filemap_size (node);
+  return (uint64_t)offset < size ? size - (uint64_t)offset : 0;
+}
+
+/* Returns how many bytes one request can read at OFFSET, at most WANTED.  */
 static size_t
 readable (const struct node *node, int64_t offset, size_t wanted)
 {
@@ -50,10 +57,8 @@ readable (const struct node *node, int64_t offset, size_t wanted)
     wanted = TMPFS_READ_BYTES_MAX;
   if (S_ISCHR (node->mode))
     return character_device_readable (node, wanted);
-  uint64_t size = filemap_size (node);
-  if ((uint64_t)offset >= size)
-    return 0;
-  return size - (uint64_t)offset < wanted ? size - (uint64_t)offset : wanted;
+  uint64_t left = bytes_behind (node, offset);
+  return left < wanted ? left : wanted;
 }
 
 /* A device has no end, so its position stops at the highest offset.  */
@@ -390,7 +395,9 @@ S_io_readable (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, 
   error_t error = check_mode (open, HURD_O_READ);
   if (error)
     return error;
-  *amount = readable (open_node (open), open->description->offset, TMPFS_READ_BYTES_MAX);
+  const struct node *node = open_node (open);
+  *amount = S_ISCHR (node->mode) ? character_device_readable (node, TMPFS_READ_BYTES_MAX)
+                                 : bytes_behind (node, open->description->offset);
   return 0;
 }
 

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/uio.h>
@@ -557,6 +558,19 @@ test_host_name (void)
   check (!strcmp (now, before), "... longer", "%s", now);
 }
 
+static void
+test_bytes_left (void)
+{
+  enum { BYTES = 10 << 20 };
+  int fd = open ("bytes-left", O_RDWR | O_CREAT, 0600), left = 0;
+
+  ftruncate (fd, BYTES);
+  lseek (fd, 1, SEEK_SET);
+  check (ioctl (fd, FIONREAD, &left) == 0 && left == BYTES - 1, "FIONREAD-of-large-file", "%d",
+         left);
+  close (fd);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -575,6 +589,7 @@ main (int argc, char **argv)
   test_locks ();
   test_appending ();
   test_long_read ();
+  test_bytes_left ();
   test_ranges ();
   test_nameless ();
   test_host_name ();
