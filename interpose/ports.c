@@ -279,7 +279,7 @@ proxy_free (struct ports *ports, struct proxy *proxy)
 }
 
 void
-ports_end_spare (struct ports *ports)
+ports_destroy_spare (struct ports *ports)
 {
   struct proxy *proxy = ports->spare;
 

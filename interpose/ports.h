@@ -215,7 +215,7 @@ void ports_clean (struct ports *ports);
 
 /* Destroys one spare port, if there are more than SPARE_PROXIES_MAX.  Call this only while no
    message waits: the kernel searches all messages of a set for each port that leaves it.  */
-void ports_end_spare (struct ports *ports);
+void ports_destroy_spare (struct ports *ports);
 
 /* Requests a dead-name notification for NAME.  */
 void ports_watch (struct ports *ports, mach_port_t name);

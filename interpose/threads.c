@@ -51,6 +51,7 @@ lead (struct interposer *interposer, struct leader *leader)
       /* A right of ours would delay no-senders beyond a task's next message.  */
       ports_drop_extras (&interposer->ports);
       ports_clean (&interposer->ports);
+      /* With too many spare ports, the leader does not wait: an empty set lets it destroy one.  */
       option = interposer->ports.spares > SPARE_PROXIES_MAX ? MACH_RCV_TIMEOUT : 0;
       pthread_mutex_unlock (&interposer->lock);
       result = receiver_next (&leader->receiver, interposer->ports.set, option, 0);
@@ -60,7 +61,7 @@ lead (struct interposer *interposer, struct leader *leader)
       if (result == MACH_MSG_SUCCESS)
         relay_message (interposer, leader->receiver.buffer);
       else
-        ports_end_spare (&interposer->ports);
+        ports_destroy_spare (&interposer->ports);
     }
 }
 

@@ -235,7 +235,7 @@ note_stamp (uint64_t stamp, int signal)
   signal_state.stamped = SIGNAL_BIT (signal);
 }
 
-enum { CALLER_TAKES_STOP = 1 };
+enum { CALLER_TAKES_STOP = 1 }; /* a result of post_locked, beside 0 and -errno */
 
 /* Posts a signal for the thread TARGET, or for the process if TARGET is NULL.  PREFERRED is for
    find_taker.  The caller holds the lock of the thread list.  It passes the result to
@@ -285,7 +285,7 @@ post_locked (const siginfo_t *info, struct posix_thread *target, struct posix_th
           signal_stop_process (info->si_signo);
           return 0;
         }
-      /* Another taker would have to end its wait, although no handler runs.  */
+      /* The sender takes the stop itself.  Another thread would get EINTR without a handler.  */
       if (verdict == VERDICT_STOP && !from_outside && !vforked && taker != posix_self ())
         {
           signal_state.stop_is_taken = true;
