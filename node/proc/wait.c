@@ -267,7 +267,7 @@ struct news
   pid_t pid;
 };
 
-/* Returns the same bit for two waiters that the same news concerns, if their searches are equal.  */
+/* Among the waiters that one change concerns, those with equal searches get the same bit.  */
 static uint32_t
 search_bit (const struct waiter *waiter)
 {
