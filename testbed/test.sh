@@ -21,11 +21,13 @@ long_tests='overload swarm storm mmap-stress garbage cache-memory'
 long_tests+=' dirty-pages unread greedy-peers posix-shortage-crowds posix-shortage-disks'
 long_tests+=' posix-shortage-hidden posix-mass-close posix-many-waiters traced-tests demo-under-faults'
 long_tests+=' rpctrace-attach rpctrace-output rpctrace-races rpctrace-servers remote-exec on-limits'
+long_tests+=' rpctrace-remote rpctrace-netmsg relayed-mmap served-mount restart-same-key kill-in-copy'
 
 # These tests of the host only compute, and their clocks are simulated. They run at a low priority,
 # and so use the time in which the nodes wait.
 background_tests='sim-rights sim-process sim-interpose pages_explore pages_worlds pages_canaries'
 background_tests+=' rights_random link_endpoint link_bounds'
+background_tests+=' cache place rights_budgets rights_memory rights_third_nodes link_path'
 
 # Several lanes count at the same time, so the counts are kept in files.
 results=$logs/test/results failures=$logs/test/failures taken=$logs/test/taken
