@@ -5,7 +5,7 @@
 
 host_test_limit_s=300
 background_test_limit_s=900
-node_test_limit_s=240
+node_test_limit_s=120
 scenario_limit_s=900
 
 failed_log_lines=12
