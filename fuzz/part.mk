@@ -73,7 +73,7 @@ fuzz_flags_signals := $(fuzz_server_flags) -D_GNU_SOURCE -Inode/posix -I$(fuzz_m
 	-Dcatch_exception_raise=posix_S_exception_raise
 fuzz_sources_poll := $(fuzz_client)
 fuzz_flags_poll := $(fuzz_server_flags) -D_GNU_SOURCE -Inode/posix
-fuzz_sources_directory := $(fuzz_client) $(patsubst %,node/posix/%.c,directory fd_paths lookup long_links places error abi_errno)
+fuzz_sources_directory := $(fuzz_client) $(patsubst %,node/posix/%.c,directory listing fd_paths lookup long_links places error abi_errno)
 fuzz_flags_directory := $(fuzz_server_flags) -fno-sanitize=alignment -Inode/posix
 fuzz_sources_tmpfs := node/heap/heap.c $(fuzz_client) fuzz/machine/mig.c node/posix/abi_errno.c \
 	$(filter-out %/server.c %/main.c %/ramdisk.c %/filemap.c %/filemap_write.c %/pager.c %/cached_pages.c, \

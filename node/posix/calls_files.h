@@ -85,7 +85,7 @@ CALL4 (readlinkat, int, const char *, char *, size_t)
 CALL3 (mknod, const char *, unsigned, unsigned long)
 CALL4 (mknodat, int, const char *, unsigned, unsigned long)
 
-/* directory.c */
+/* directory.c, listing.c */
 CALL3 (getdents64, int, void *, size_t)
 CALL1 (chdir, const char *)
 CALL1 (fchdir, int)

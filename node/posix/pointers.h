@@ -78,7 +78,7 @@ POINTERS (lchown, PATH (0))
 POINTERS (fchownat, PATH (1))
 POINTERS (utimensat, MAY_PATH (1), MAY_IN (2, struct timespec[2]))
 
-/* names.c, directory.c */
+/* names.c, directory.c, listing.c */
 POINTERS (mkdir, PATH (0))
 POINTERS (mkdirat, PATH (1))
 POINTERS (rmdir, PATH (0))
