@@ -16,6 +16,7 @@ kern_return_t thread_switch (mach_port_t thread, int option, mach_msg_timeout_t 
 
 #include "node/posix/poll.c"
 #include "node/posix/poll_rounds.c"
+#include "node/posix/poll_wait.c"
 #include "node/posix/select_messages.c"
 
 int LLVMFuzzerTestOneInput (const uint8_t *data, size_t size);

@@ -146,7 +146,7 @@ fuzz_flags_control := $(fuzz_mach_flags) -I$(fuzz_mig)
 fuzz_headers := $(sort $(wildcard fuzz/*.h fuzz/liars/*.h fuzz/machine/*.h fuzz/pager/*.h core/*/*.h sim/*/*.h netmsg/*.h node/tmpfs/*.h testbed/*.h fuzz/include/*.h fuzz/include/*/*.h node/init/*.h node/proc/*.h mach/*.h libpager/*.h node/inet/*.h node/inet/*/*.h node/pflocal/*.h node/terminal/*.h node/posix/*.h node/posix/include/*.h))
 
 # Source files that some targets include as a whole.
-fuzz_headers += $(patsubst %,node/%.c,tmpfs/server inet/main pflocal/main terminal/main proc/proc proc/exec proc/image_cache posix/signal_thread posix/poll posix/poll_rounds posix/select_messages)
+fuzz_headers += $(patsubst %,node/%.c,tmpfs/server inet/main pflocal/main terminal/main proc/proc proc/exec proc/image_cache posix/signal_thread posix/poll posix/poll_rounds posix/poll_wait posix/select_messages)
 
 $(fuzz_sources_rights): $(B)/host/fuzz-objects/%.o: %.c $(filter core/% sim/%,$(fuzz_headers)) fuzz/part.mk
 	@mkdir -p $(@D)

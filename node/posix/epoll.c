@@ -8,7 +8,7 @@
 #include "epoll.h"
 #include "epoll_list.h"
 #include "guard.h"
-#include "poll_rounds.h"
+#include "poll_wait.h"
 #include "prototypes.h"
 #include "signals.h"
 #include <limits.h>

@@ -7,7 +7,7 @@
 #define _GNU_SOURCE
 #include "epoll.h"
 #include "epoll_list.h"
-#include "poll_rounds.h"
+#include "poll_wait.h"
 
 enum {
   PLACES_MAX = 4 * FD_MAX, /* descriptors in one wait, with those in all lists */

@@ -2,7 +2,7 @@
 /* poll and ppoll: finds the ports of the descriptors, and sets the signal mask.  */
 #define _GNU_SOURCE
 #include "epoll.h"
-#include "poll_rounds.h"
+#include "poll_wait.h"
 #include "prototypes.h"
 #include "resources.h"
 #include "signals.h"

@@ -3,16 +3,7 @@
 
    Each descriptor takes a request.  If this process waits, each request has a reply port of its
    own, in one port set, and poll waits for the first reply.  At the end the reply ports are
-   destroyed.  A server whose late reply finds a dead port forgets the request.
-
-   A server answers such a request only when the descriptor is ready, so silence proves nothing.  A
-   direct question is answered at once.  poll asks directly if it may not wait, if a signal has
-   ended the wait, and if a descriptor has had no chance to answer for some time.
-
-   Programs expect to hear of all descriptors that were ready before the call.  So after the first
-   reply, poll also waits for the near servers, which are those of this machine.  The server of a
-   socket that this process has made counts as near.  Any other server is unknown until it gets a
-   direct question.  A near one then answers with HURD_SELECT_NEAR.  */
+   destroyed.  A server whose late reply finds a dead port forgets the request.  */
 #define _GNU_SOURCE
 #include "poll_rounds.h"
 #include "prototypes.h"
@@ -31,9 +22,7 @@
 #include <hurd/io.h>
 
 enum {
-  SHORT_WAIT_NS = 100 * NS_PER_MS,       /* a server may need longer to answer */
-  ANSWER_LIMIT_NS = 1000 * NS_PER_MS,    /* for a direct question; then the server is late */
-  LATE_ANSWER_LIMIT_NS = 20 * NS_PER_MS, /* the same for a late server */
+  LATE_ANSWER_LIMIT_NS = 20 * NS_PER_MS, /* replaces ANSWER_LIMIT_NS for a late server */
   /* The next direct question waits so many times as long as this one took.  */
   PAUSE_PER_QUESTION = 4,
   GIVE_WAY_MS = 20,   /* the longest time that other threads get for an optional answer */
@@ -228,8 +217,8 @@ receive (const struct round *round, long timeout_ms)
 
 /* ---- rounds */
 
-static unsigned
-count_ready (const struct pollfd *fds, unsigned count)
+unsigned
+poll_count_ready (const struct pollfd *fds, unsigned count)
 {
   unsigned ready = 0;
 
@@ -245,7 +234,7 @@ end_of_round (const struct round *round)
   long end_ns = 0;
 
   if (!round->is_direct)
-    return count_ready (round->fds, round->count) ? 0 : round->end_ns;
+    return poll_count_ready (round->fds, round->count) ? 0 : round->end_ns;
   for (unsigned i = 0; i < round->count; i++)
     if (round->waited[i].question != QUESTION_NONE && !round->waited[i].is_optional)
       {
@@ -369,8 +358,8 @@ receive_optional (const struct round *round)
       }
 }
 
-static bool
-is_late (const struct open_port *port)
+bool
+poll_is_late (const struct open_port *port)
 {
   return port->late_until_ns != 0 && posix_monotonic_ns () < port->late_until_ns;
 }
@@ -383,8 +372,6 @@ is_in_line (const struct waited *waited, int domain)
          && waited->open_port->server.domain == domain;
 }
 
-static int ask_directly (struct waited *waited, struct pollfd *fds, unsigned count);
-
 /* Waits until the socket server of DOMAIN has seen all questions of ROUND.  That server takes its
    requests in order, so one direct question is enough for any number of descriptors.  */
 static void
@@ -396,12 +383,12 @@ catch_up (const struct round *round, int domain)
     if (is_in_line (&round->waited[i], domain))
       {
         last.open_port = round->waited[i].open_port;
-        if (is_late (last.open_port))
+        if (poll_is_late (last.open_port))
           return;
       }
   if (!last.open_port)
     return;
-  ask_directly (&last, &(struct pollfd){}, 1);
+  poll_directly (&last, &(struct pollfd){}, 1);
   receive_arrived (round);
   for (unsigned i = 0; i < round->count; i++)
     {
@@ -447,7 +434,7 @@ collect (struct round *round)
   if (round->is_direct)
     return true;
   receive_arrived (round);
-  if (count_ready (round->fds, round->count))
+  if (poll_count_ready (round->fds, round->count))
     {
       catch_up (round, AF_UNIX);
       catch_up (round, AF_INET);
@@ -470,13 +457,23 @@ run_round (struct round *round)
         drop_reply_port (&round->waited[i]);
       mach_port_mod_refs (mach_task_self (), round->set, MACH_PORT_RIGHT_PORT_SET, -1);
     }
-  ready = count_ready (round->fds, round->count);
+  ready = poll_count_ready (round->fds, round->count);
   return ready ? ready : result;
 }
 
-/* Asks all servers directly.  A descriptor that is ready is asked so in the next poll, too.  */
-static int
-ask_directly (struct waited *waited, struct pollfd *fds, unsigned count)
+int
+poll_round (struct waited *waited, struct pollfd *fds, unsigned count, long end_ns,
+            bool *has_paused_long)
+{
+  struct round round = { waited, fds, count, .end_ns = end_ns };
+  int result = run_round (&round);
+
+  *has_paused_long = round.has_paused_long;
+  return result;
+}
+
+int
+poll_directly (struct waited *waited, struct pollfd *fds, unsigned count)
 {
   struct round round = { waited, fds, count, .is_direct = true, .begin_ns = posix_monotonic_ns () };
   int result = run_round (&round);
@@ -492,131 +489,4 @@ ask_directly (struct waited *waited, struct pollfd *fds, unsigned count)
           waited[i].open_port->late_until_ns = now_ns + LATE_NS;
       }
   return result;
-}
-
-/* A signal can end a wait before the server of a ready descriptor has answered.  */
-static int
-ask_after_signal (struct waited *waited, struct pollfd *fds, unsigned count)
-{
-  int found = ask_directly (waited, fds, count);
-
-  return found > 0 ? found : -EINTR;
-}
-
-/* Returns whether the server of PORT had the time to answer between BEGIN_NS and END_NS.  */
-static bool
-had_chance (const struct open_port *port, long begin_ns, long end_ns)
-{
-  long lasted_ns = end_ns - begin_ns;
-
-  if (port->server.distance == SERVER_NEAR)
-    return lasted_ns > SHORT_WAIT_NS;
-  return lasted_ns >= ANSWER_LIMIT_NS /* a direct question would get no more */
-         || (begin_ns < port->answer_until_ns && lasted_ns > port->answer_ns + SHORT_WAIT_NS);
-}
-
-/* A wait from BEGIN_NS to END_NS has found nothing.  Clears the types of the descriptors whose
-   servers had the time to answer.  Returns whether others remain.  */
-static bool
-keep_hurried (struct waited *waited, unsigned count, long begin_ns, long end_ns)
-{
-  bool found = false;
-
-  for (unsigned i = 0; i < count; i++)
-    {
-      if (waited[i].types && had_chance (waited[i].open_port, begin_ns, end_ns))
-        waited[i].types = 0;
-      found |= waited[i].types != 0;
-    }
-  return found;
-}
-
-/* A ready descriptor has ended the wait that began at BEGIN_NS.  Clears the types of all
-   descriptors but those that need a direct question now.  Returns whether there are any.
-
-   A near server is asked unless it is late.  An unknown one is asked too, but its answer is
-   optional.  Any server is asked when its ask_at_ns has come.  Otherwise the answers of a slow
-   server could always come too late.  */
-static bool
-keep_unheard (struct waited *waited, unsigned count, long begin_ns)
-{
-  long now_ns = posix_monotonic_ns ();
-  bool found = false;
-
-  for (unsigned i = 0; i < count; i++)
-    {
-      struct open_port *port = waited[i].open_port;
-
-      if (!waited[i].types)
-        continue;
-      if (waited[i].question == QUESTION_NONE || had_chance (port, begin_ns, now_ns))
-        port->ask_at_ns = 0;
-      else if (port->ask_at_ns == 0)
-        port->ask_at_ns = now_ns + SHORT_WAIT_NS;
-      bool is_overdue = port->ask_at_ns != 0 && now_ns >= port->ask_at_ns;
-      bool is_heard = waited[i].question == QUESTION_NONE || waited[i].question == QUESTION_KEPT;
-      if (!is_overdue && (is_heard || port->server.distance == SERVER_FAR || is_late (port)))
-        waited[i].types = 0;
-      else if (!is_overdue && port->server.distance == SERVER_UNKNOWN)
-        waited[i].is_optional = true;
-      found |= waited[i].types != 0;
-    }
-  return found;
-}
-
-static long
-sleep_interruptibly (long timeout_ns)
-{
-  return timeout_ns == FOREVER ? sys_pause ()
-                               : posix_sleep_until (posix_monotonic_ns () + timeout_ns);
-}
-
-/* If there is no server to ask, only the time counts; closed descriptors are
-   reported at once.  A short wait may end before a server can answer.  Then that server is asked
-   directly.  Otherwise a program that waits in short steps would never see the events of a busy
-   or distant machine.  */
-int
-poll_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout_ns)
-{
-  struct round round = { waited, fds, count, .end_ns = FOREVER };
-  unsigned asked = 0, ready = count_ready (fds, count);
-  long begin_ns;
-  int found;
-
-  for (unsigned i = 0; i < count; i++)
-    asked += waited[i].types != 0;
-  if (asked == 0)
-    return ready ? (int)ready : timeout_ns == 0 ? 0 : (int)sleep_interruptibly (timeout_ns);
-  if (ready || timeout_ns == 0)
-    return ask_directly (waited, fds, count);
-  if (asked == 1 && timeout_ns == FOREVER)
-    {
-      found = run_round (&round); /* it needs no clock */
-      return found == -EINTR ? ask_after_signal (waited, fds, count) : found;
-    }
-  begin_ns = posix_monotonic_ns ();
-  if (timeout_ns != FOREVER)
-    round.end_ns = begin_ns + timeout_ns;
-  found = run_round (&round);
-  if (found == -EINTR)
-    return ask_after_signal (waited, fds, count);
-  if (found > 0
-          ? keep_unheard (waited, count, begin_ns)
-          : found == 0 && timeout_ns != FOREVER
-                && (round.has_paused_long || keep_hurried (waited, count, begin_ns, round.end_ns)))
-    return ask_directly (waited, fds, count);
-  return found;
-}
-
-bool
-poll_has_edges (struct open_port *open_port)
-{
-  struct waited waited = { .open_port = open_port, .types = HURD_SELECT_EDGE };
-  struct pollfd found = {};
-
-  if (!open_port->has_edges)
-    ask_directly (&waited, &found, 1);
-  if (waited.stamp)
-    open_port->has_edges = true;
-  return open_port->has_edges || waited.question != QUESTION_NONE || found.revents & POLLERR;
 }

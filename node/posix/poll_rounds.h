@@ -1,34 +1,27 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Waits for the events of open ports.  poll and epoll are built on this.  */
+/* A round asks the server of each descriptor once.  WAITED, FDS and COUNT are as for poll_wait, and
+   the ports stay the caller's.  */
 #ifndef POSIX_POLL_ROUNDS_H
 #define POSIX_POLL_ROUNDS_H
 
-#include "files.h"
-#include <poll.h>
+#include "poll_wait.h"
 
-#define FOREVER (-1l)
-
-/* The caller sets the first two members, and clears the others.  */
-struct waited
-{
-  struct open_port *open_port;
-  int types; /* SELECT_* to ask for; 0: ask nothing */
-  int stamp; /* of the answer */
-  mach_port_t reply;
-  /* The question that has no answer yet.  KEPT: the server has seen it, and waits for an event.  */
-  enum { QUESTION_NONE, QUESTION_UNSENT, QUESTION_SENT, QUESTION_KEPT } question;
-  bool is_optional; /* a direct round does not wait for the answer */
+enum {
+  SHORT_WAIT_NS = 100 * NS_PER_MS,    /* a server may need longer to answer */
+  ANSWER_LIMIT_NS = 1000 * NS_PER_MS, /* for a direct question; then the server is late */
 };
 
-/* Returns the SELECT_* that stand for poll's EVENTS.  */
-int poll_types (short events);
-/* Waits for up to TIMEOUT_NS, or FOREVER, until one of COUNT ports has an event.  FDS[I] has the
-   events of WAITED[I]; if it has revents already, nothing is awaited.  The call may change the
-   types.  The ports stay the caller's.  Returns the number of FDS with revents, or -errno.  */
-int poll_wait (struct waited *waited, struct pollfd *fds, unsigned count, long timeout_ns);
-/* Asks whether the server of OPEN_PORT gives the stamps that EPOLLET needs.  Also true if the
-   server is dead, or does not answer in time.  Answers without stamps repeat an event, but lose
-   none.  */
-bool poll_has_edges (struct open_port *open_port);
+/* Waits for an event until END_NS, a monotonic time or FOREVER.  Returns the number of ready
+   descriptors; if there are none, 0 or -errno.  *HAS_PAUSED_LONG tells whether a server without
+   room went unasked for more than SHORT_WAIT_NS.  */
+int poll_round (struct waited *waited, struct pollfd *fds, unsigned count, long end_ns,
+                bool *has_paused_long);
+/* Asks all servers directly, and returns as poll_round.  A descriptor that is ready is asked so in
+   the next poll, too.  */
+int poll_directly (struct waited *waited, struct pollfd *fds, unsigned count);
+
+unsigned poll_count_ready (const struct pollfd *fds, unsigned count);
+/* Returns whether the server of PORT has lately left a direct question unanswered.  */
+bool poll_is_late (const struct open_port *port);
 
 #endif
