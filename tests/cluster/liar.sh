@@ -52,8 +52,10 @@ on 1 "netmsg stop; sed -i 's/ ro\$//' /etc/netmsg/authorized_peers; netmsg -t 60
 	bail_out "node 1 lets node 2 write" "$scratch/rw"
 # The link's queue takes some 30,000 answers. The others wait outside.
 on 2 100 '/tests/cluster/liar node1 many-markers 80000 >/dev/null 2>&1 &'
-has_records() { [[ $(poll) =~ \ 2[0-9]{7}\ unsent ]]; }
-passes "unsent control frames count with their records" within 40 has_records
+records=' 2[0-9]{7} unsent'
+has_records() { [[ $(poll) =~ $records ]]; }
+within 40 has_records
+contains "unsent control frames count with their records" "$records" "$(tail -n 1 "$scratch/polls")"
 end_liar
 lies "a peer that may write can delete a file" up unlink
 passes "... and the file is gone" on 1 'test ! -e /doomed'
