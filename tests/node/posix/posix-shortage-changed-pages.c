@@ -97,6 +97,20 @@ test_small_disks (void)
   system ("for i in /tmp/disks/*; do settrans -fg $i; done; rm -r /tmp/disks");
 }
 
+static void
+test_memory_returns (int full_disk)
+{
+  off_t bytes = lseek (full_disk, 0, SEEK_END);
+  struct sysinfo before, after;
+
+  sysinfo (&before);
+  ftruncate (full_disk, bytes / 2);
+  sysinfo (&after);
+  check (after.freeram > before.freeram + bytes * 2 / 5,
+         "a file that shrinks gives its memory back", "%lu bytes free, then %lu", before.freeram,
+         after.freeram);
+}
+
 int
 main (void)
 {
@@ -104,6 +118,7 @@ main (void)
   test_small_disks ();
   int fd = fill_root_disk ();
   test_changed_pages (fd);
+  test_memory_returns (fd);
   close (fd);
   return check_result ("posix-shortage-changed-pages");
 }

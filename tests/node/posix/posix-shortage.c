@@ -121,20 +121,6 @@ test_huge_disk (int full_disk)
   resize_disk (disk.f_blocks * disk.f_frsize);
 }
 
-static void
-test_memory_returns (int full_disk)
-{
-  off_t bytes = lseek (full_disk, 0, SEEK_END);
-  struct sysinfo before, after;
-
-  sysinfo (&before);
-  ftruncate (full_disk, bytes / 2);
-  sysinfo (&after);
-  check (after.freeram > before.freeram + bytes * 2 / 5,
-         "a file that shrinks gives its memory back", "%lu bytes free, then %lu", before.freeram,
-         after.freeram);
-}
-
 static int
 bound_socket (struct sockaddr_in *address)
 {
@@ -197,7 +183,6 @@ main (void)
   unlink ("/tmp/posix-shortage");
   test_two_disks (fd);
   test_huge_disk (fd);
-  test_memory_returns (fd);
   close (fd);
   return check_result ("posix-shortage");
 }
