@@ -2,6 +2,7 @@
 #define _GNU_SOURCE
 #include "processes.h"
 
+#include "mach/aborter.h"
 #include "mach/refer_port.h"
 #include "mach/timed_wait.h"
 
@@ -65,7 +66,7 @@ peek (task_t task, vm_address_t address, void *buffer, size_t size)
 }
 
 /* Reads the arguments into COMMAND, which stays as it is if there are none.  A process can have
-   a pager that lets vm_read wait in the kernel.  Then this call never returns.  */
+   a pager that lets vm_read wait in the kernel, until the thread is aborted.  */
 static void
 read_arguments (process_t process, task_t task, char *command)
 {
@@ -131,6 +132,14 @@ struct site
   bool answers;
 };
 
+/* A thread that reads arguments.  The record lies on its stack.  */
+struct reader
+{
+  struct reader *next;
+  mach_port_t thread;
+  struct aborter aborter; /* starts when the listing is abandoned */
+};
+
 struct listing
 {
   pthread_mutex_t lock;
@@ -140,6 +149,7 @@ struct listing
   unsigned done; /* processes */
   unsigned threads;
   bool abandoned; /* the last thread frees the listing */
+  struct reader *readers;
   unsigned site_count;
   struct site *sites; /* has room for one for each process */
   unsigned count;
@@ -165,6 +175,28 @@ store (struct site *site, unsigned index, const struct process_facts *facts)
   pthread_mutex_unlock (&site->listing->lock);
 }
 
+/* Like read_arguments, but ends when LISTING is abandoned.  */
+static void
+read_for (struct listing *listing, process_t process, task_t task, char *command)
+{
+  struct reader reader = { .thread = mach_thread_self () }, **link = &listing->readers;
+
+  pthread_mutex_lock (&listing->lock);
+  const bool is_wanted = !listing->abandoned;
+  reader.next = listing->readers;
+  listing->readers = &reader;
+  pthread_mutex_unlock (&listing->lock);
+  if (is_wanted)
+    read_arguments (process, task, command);
+  pthread_mutex_lock (&listing->lock);
+  while (*link != &reader)
+    link = &(*link)->next;
+  *link = reader.next;
+  pthread_mutex_unlock (&listing->lock);
+  aborter_stop (&reader.aborter);
+  mach_port_deallocate (mach_task_self (), reader.thread);
+}
+
 static void
 look (struct site *site, unsigned index, struct process_facts facts)
 {
@@ -188,7 +220,7 @@ look (struct site *site, unsigned index, struct process_facts facts)
   if (facts.threads > 0)
     {
       if (__atomic_add_fetch (&argument_readers, 1, __ATOMIC_RELAXED) <= READERS_MAX)
-        read_arguments (process, task, facts.command);
+        read_for (site->listing, process, task, facts.command);
       __atomic_sub_fetch (&argument_readers, 1, __ATOMIC_RELAXED);
       store (site, index, &facts);
     }
@@ -344,6 +376,15 @@ wait_for_all (struct listing *listing)
     }
 }
 
+/* Called with the lock held.  */
+static void
+abandon (struct listing *listing)
+{
+  listing->abandoned = true;
+  for (struct reader *reader = listing->readers; reader != NULL; reader = reader->next)
+    aborter_start (&reader->aborter, reader->thread);
+}
+
 static struct listing *
 make_listing (process_t proc, unsigned count, unsigned patience_ms)
 {
@@ -390,7 +431,7 @@ processes_look (process_t proc, bool (*wanted) (pid_t), unsigned patience_ms,
       wait_for_all (listing);
       mark_silent (listing);
       memcpy ((void *)copy, listing->facts, kept * sizeof **facts);
-      listing->abandoned = true;
+      abandon (listing);
       last = listing->threads == 0;
       pthread_mutex_unlock (&listing->lock);
       if (last)

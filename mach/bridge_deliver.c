@@ -92,14 +92,20 @@ end_delivery (struct bridge *bridge, struct delivery *delivery)
   free (delivery);
 }
 
-/* Tells whether GIVEN asks this kernel to end a task.  */
-static bool
-ends_task (const struct given *given)
-{
-  enum { ID_TASK_TERMINATE = 2008 };
+enum { ID_TASK_TERMINATE = 2008, ID_VM_READ = 2026 };
 
-  return given->message->msgh_id == ID_TASK_TERMINATE
-         && kernel_object_kind (given->to) == KERNEL_OBJECT_TASK;
+/* Tells whether GIVEN is the request ID to a task of this kernel.  */
+static bool
+calls_task (const struct given *given, int32_t id)
+{
+  return given->message->msgh_id == id && kernel_object_kind (given->to) == KERNEL_OBJECT_TASK;
+}
+
+/* Like give_wait.  */
+static mach_msg_return_t
+give_in_time (const struct pager_waiter *waiter, struct given *given)
+{
+  return calls_task (given, ID_VM_READ) ? pager_waits_read (waiter, given) : give_wait (given);
 }
 
 /* Sends the message, in a thread that may wait.  */
@@ -113,14 +119,14 @@ send_on (struct delivery *delivery)
                                                          given->message, delivery)
                                : 0;
 
-  if (refusal == 0 && ends_task (given))
+  if (refusal == 0 && calls_task (given, ID_TASK_TERMINATE))
     empty_task (given->to); /* the sender would need two round trips for this */
   if (refusal != 0)
     give_refuse (given, refusal);
   else if (!(delivery->for_objects
              && objects_take (&bridge->objects, given, delivery->machine, delivery->own_control,
                               &waiter))
-           && give_wait (given) != MACH_MSG_SUCCESS)
+           && give_in_time (&waiter, given) != MACH_MSG_SUCCESS)
     give_destroy (given);
 }
 

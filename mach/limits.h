@@ -96,6 +96,7 @@
 
 #define PAGER_WAIT_LOOK_US 1000000 /* between two looks at the touches of pager_waits.h */
 #define PAGER_WAIT_LOOKS 10        /* after which a touch is late */
+#define PAGER_WAIT_READ_LOOKS 2    /* the same for a vm_read */
 #define PAGER_WAIT_WRITE_LOOKS 60  /* the same for returned pages, whose changes are then lost */
 
 /* The range that a remote pager may name in one message.  The kernel looks at each of its pages,

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 #include "mach/pager_waits.h"
 
+#include "mach/aborter.h"
 #include "mach/limits.h"
 #include "mach/resident.h"
 
@@ -12,6 +13,7 @@ struct pager_wait
   const mach_msg_header_t *message; /* that has the memory; NULL: it is WINDOW */
   vm_address_t window;
   size_t window_bytes;
+  struct aborter *aborter; /* only a vm_read has one, and it has no memory */
   mach_port_t thread;
   unsigned looks_left; /* until it is late; a clock would also count a stall of this machine */
   bool is_ended;
@@ -47,6 +49,8 @@ finish (struct pager_wait *wait)
     link = &(*link)->next;
   __atomic_store_n (link, wait->next, __ATOMIC_RELAXED);
   pthread_mutex_unlock (&waits->lock);
+  if (wait->aborter != NULL)
+    aborter_stop (wait->aborter);
   mach_port_deallocate (mach_task_self (), wait->thread);
 }
 
@@ -81,6 +85,19 @@ pager_waits_copy (const struct pager_waiter *waiter, vm_address_t window, uint8_
   return done;
 }
 
+mach_msg_return_t
+pager_waits_read (const struct pager_waiter *waiter, struct given *given)
+{
+  struct aborter aborter = {};
+  struct pager_wait wait
+      = { .waiter = waiter, .aborter = &aborter, .looks_left = PAGER_WAIT_READ_LOOKS };
+
+  begin (&wait);
+  mach_msg_return_t result = give_wait (given);
+  finish (&wait);
+  return result;
+}
+
 static bool
 holds_up_others (const struct pager_waiter *waiter)
 {
@@ -113,6 +130,8 @@ pager_waits_tick (struct pager_waits *waits, uint64_t now)
   for (struct pager_wait *wait = waits->first; wait != NULL; wait = wait->next)
     if (wait->looks_left > 0)
       wait->looks_left--;
+    else if (wait->aborter != NULL)
+      aborter_start (wait->aborter, wait->thread);
     else if (!wait->is_ended && holds_up_others (wait->waiter))
       end (wait);
   pthread_mutex_unlock (&waits->lock);

@@ -60,7 +60,13 @@ before=$(spread_threads)
 on 2 '(/tests/cluster/silent-arguments &) | read _' && on 1 60 'for i in $(seq 8); do ps >/dev/null; done' ||
 	bail_out "node 1 lists a process whose arguments never come"
 passes "arguments that never come keep no threads of the server for ps" within 15 has_few_threads
+on 2 '(/tests/cluster/silent-arguments copy &) | read _' && on 1 60 'for i in $(seq 8); do ps >/dev/null; done' ||
+	bail_out "node 1 lists a process whose memory cannot be copied"
+passes "... nor do arguments that the kernel cannot copy" within 15 has_few_threads
 on 2 'killall silent-arguments'
+on 1 60 "$await"'; on node2 /tests/cluster/silent-arguments copy >told & await told; ps; ps; kill -KILL $!' >/dev/null ||
+	bail_out "such a process runs on another node"
+passes "... and SIGKILL ends their task on another node, even after ps" within 30 runs 0
 
 # Changes a byte of a program, and runs it on node 2.
 run_changed() # OFFSET
