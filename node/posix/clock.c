@@ -165,7 +165,8 @@ sys_clock_nanosleep (int clock, int flags, const struct timespec *time, struct t
     return sleep_behind_timers (clock, ns);
   if (posix_plain_clock (clock) == CLOCK_REALTIME)
     clock = CLOCK_MONOTONIC;
-  long until = clock_ns (clock) + ns, result = sleep_behind_timers (clock, until);
+  long until = posix_call_end_ns (posix_self (), clock_ns (clock) + ns);
+  long result = sleep_behind_timers (clock, until);
   if (result && remaining)
     {
       long left = until - clock_ns (clock);

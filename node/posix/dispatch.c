@@ -93,9 +93,12 @@ serve_call (volatile int *cancel, long number, long a, long b, long c, long d, l
     {
       signal_state.latest_caller = self;
       posix_call_begin (self, restarts++);
-      const unsigned urgent_before = self->urgent_signals;
+      const unsigned handlers_before = self->handlers, urgent_before = self->urgent_signals;
       bool is_cancelled = cancel && *cancel;
-      result = is_cancelled ? -EINTR : calls[number](arguments);
+      do
+        result = is_cancelled ? -EINTR : calls[number](arguments);
+      while (result == -EINTR && !is_cancelled && self->in_system == 1
+             && signals_resume_wait (number, handlers_before));
       if (self->has_forsaken && is_guess (result) && posix_signals_deliverable ())
         result = -EINTR;
       again = result == -EINTR && !is_cancelled && self->in_system == 1

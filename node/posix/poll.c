@@ -64,13 +64,24 @@ timespec_ns (const struct timespec *t)
   return t->tv_sec >= FOREVER_SECONDS ? FOREVER : t->tv_sec * NS_PER_SECOND + t->tv_nsec;
 }
 
+/* Returns what is left of the running call's TIMEOUT_NS.  */
+static long
+left_ns (long timeout_ns)
+{
+  if (timeout_ns == 0 || timeout_ns == FOREVER)
+    return timeout_ns;
+  long now_ns = posix_monotonic_ns ();
+  long end_ns = posix_call_end_ns (posix_self (), now_ns + timeout_ns);
+  return end_ns > now_ns ? end_ns - now_ns : 0;
+}
+
 long
 sys_poll (struct pollfd *fds, unsigned long count, int timeout_ms)
 {
   if (count > (unsigned long)limits_descriptors ())
     return -EINVAL;
-  return do_poll (NULL, fds, NULL, count, timeout_ms < 0 ? FOREVER : timeout_ms * NS_PER_MS,
-                  SELECT_UNASKED);
+  return do_poll (NULL, fds, NULL, count,
+                  timeout_ms < 0 ? FOREVER : left_ns (timeout_ms * NS_PER_MS), SELECT_UNASKED);
 }
 
 long
@@ -119,7 +130,7 @@ poll_with_mask (struct pollfd *fds, unsigned long count, const struct timespec *
   unsigned long before = poll_mask_begin (mask);
 
   return poll_mask_end (mask, before,
-                        do_poll (NULL, fds, NULL, count, timespec_ns (timeout), unasked));
+                        do_poll (NULL, fds, NULL, count, left_ns (timespec_ns (timeout)), unasked));
 }
 
 long

@@ -11,7 +11,7 @@
 #include <mach/port.h>
 #include <mach/machine/thread_status.h>
 
-#define POSIX_AREA_WORDS 64
+#define POSIX_AREA_WORDS 72
 
 /* Handlers have run during the call.  Either all of them want it restarted, or one does not.  */
 enum { HANDLED_RESTART = 1, HANDLED_END = 2 };
@@ -133,6 +133,9 @@ struct posix_thread
   struct lock_turn turn;
   unsigned forks;       /* rises in the child of each fork */
   bool call_is_parents; /* a handler has forked in the running call, and this is the child */
+  bool is_resumed;      /* the running call; see signals_resume_wait */
+  unsigned handlers;    /* how often any handler has run */
+  long call_end_ns;     /* see posix_call_end_ns */
 };
 
 /* Begins a try of a system call, which has been restarted RESTARTS times.  */
@@ -145,7 +148,19 @@ posix_call_begin (struct posix_thread *thread, int restarts)
   thread->stage = CALL_NEW;
   thread->restarts = restarts;
   thread->in_use = NULL;
-  thread->call_is_parents = false;
+  thread->call_is_parents = thread->is_resumed = false;
+}
+
+/* Returns when THREAD's running call must end.  That is END_NS, but a resumed call keeps the end
+   of its first try.  */
+static inline long
+posix_call_end_ns (struct posix_thread *thread, long end_ns)
+{
+  if (thread->in_system != 1) /* the C library's own call, inside the program's */
+    return end_ns;
+  if (!thread->is_resumed)
+    thread->call_end_ns = end_ns;
+  return thread->call_end_ns;
 }
 
 /* Returns how long THREAD waits for an answer while a signal waits for its handler.  A request that

@@ -220,6 +220,7 @@ take_all (struct i386_thread_state *registers, const unsigned long *mask)
       if (mask && posix_signals_deliverable ())
         take_all (registers, NULL); /* these signals interrupt the handler before it begins */
       mask = NULL;
+      posix_self ()->handlers++;
       posix_self ()->sigints += taken.signal == SIGINT;
       posix_self ()->urgent_signals += !!(SIGNAL_BIT (taken.signal) & SIGNALS_URGENT);
       run_handler (&taken, registers);
@@ -251,14 +252,12 @@ signals_take_and_restore (unsigned long mask)
   signals_set_mask (mask);
 }
 
-/* Tells whether the call returns EINTR even if the handler has SA_RESTART.  */
+/* Tells whether any handler ends the call, and nothing but a handler.  */
 static bool
-never_restarts (long number)
+ends_by_handler (long number)
 {
   switch (number)
     {
-    case SYS_epoll_pwait:
-    case SYS_epoll_wait:
     case SYS_poll:
     case SYS_ppoll:
     case SYS_select:
@@ -267,15 +266,46 @@ never_restarts (long number)
     case SYS_clock_nanosleep:
     case SYS_pause:
     case SYS_rt_sigsuspend:
-    case SYS_rt_sigtimedwait:
-    case SYS_semop:
-    case SYS_semtimedop:
     case SYS_msgsnd:
     case SYS_msgrcv:
-    case SYS_close:
       return true;
     default:
       return false;
+    }
+}
+
+bool
+signals_resume_wait (long number, unsigned handlers_before)
+{
+  struct posix_thread *self = posix_self ();
+
+  /* A server's thread can stay interrupted on purpose (forsake.h).  */
+  if (!ends_by_handler (number) || self->interrupted)
+    return false;
+  signals_take (NULL);
+  if (self->handlers != handlers_before)
+    return false;
+  self->handled = self->has_forsaken = 0;
+  self->is_resumed = true;
+  return true;
+}
+
+/* Tells whether the call returns EINTR even if the handler has SA_RESTART.  The listed ones can
+   also do so without a handler, as on Linux.  */
+static bool
+never_restarts (long number)
+{
+  switch (number)
+    {
+    case SYS_epoll_pwait:
+    case SYS_epoll_wait:
+    case SYS_rt_sigtimedwait:
+    case SYS_semop:
+    case SYS_semtimedop:
+    case SYS_close:
+      return true;
+    default:
+      return ends_by_handler (number);
     }
 }
 

@@ -178,6 +178,10 @@ bool signals_take (struct i386_thread_state *registers);
 /* Takes the signal that has ended a system call's wait under a temporary mask, and restores MASK.
    Further signals stay pending if both MASK and the first handler block them.  */
 void signals_take_and_restore (unsigned long mask);
+/* Tells whether the interrupted system call NUMBER is a wait that goes on, because no handler has
+   run.  SIGCONT or SIG_IGN can discard a signal that has already woken the thread.  Takes the
+   signals to find out.  HANDLERS_BEFORE is the thread's `handlers' from the start of the call.  */
+bool signals_resume_wait (long number, unsigned handlers_before);
 /* Takes the signals that have interrupted system call NUMBER.  True if the call must be made
    again.  URGENT_BEFORE is the thread's urgent_signals from the start of the call.  */
 bool signals_restart_call (long number, long first_argument, unsigned urgent_before);
