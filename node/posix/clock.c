@@ -10,8 +10,9 @@
 #include <mach/mach_host.h>
 #include "files.h"
 #include "signals.h"
+#include "slow_looks.h"
 
-enum { LOOK_MS_MAX = 1000, MONOTONIC_LOOK_MS_MAX = 60000 };
+enum { MONOTONIC_LOOK_MS_MIN = 1000, MONOTONIC_LOOK_MS_MAX = 60000 };
 
 /* The clock cannot be set to the year 2200 or later, so it never reaches HURD_NEVER_NS.  */
 #define DATE_END_S 7258118400
@@ -110,17 +111,22 @@ sys_gettimeofday (struct timeval *out, void *zone)
 static long
 next_look_ms (int clock, long left_ms)
 {
-  if (posix_plain_clock (clock) == CLOCK_MONOTONIC && left_ms > 2 * LOOK_MS_MAX)
+  if (posix_plain_clock (clock) != CLOCK_MONOTONIC)
+    return MIN (left_ms, slow_looks_ms ());
+  if (left_ms > 2 * MONOTONIC_LOOK_MS_MIN)
     return MIN (left_ms / 2, MONOTONIC_LOOK_MS_MAX);
-  return MIN (left_ms, LOOK_MS_MAX);
+  return MIN (left_ms, MONOTONIC_LOOK_MS_MIN);
 }
 
 /* Sleeps until CLOCK shows UNTIL_NS.  Returns 0 or -EINTR.  */
 static long
 sleep_until (int clock, long until_ns)
 {
+  const bool looks_slowly = posix_plain_clock (clock) != CLOCK_MONOTONIC;
   long result = 0, left;
 
+  if (looks_slowly)
+    slow_looks_begin ();
   posix_interruptible_begin ();
   while (result == 0 && (left = until_ns - clock_ns (clock)) > 0)
     {
@@ -132,6 +138,8 @@ sleep_until (int clock, long until_ns)
         result = -EINTR;
     }
   posix_interruptible_end ();
+  if (looks_slowly)
+    slow_looks_end ();
   return result;
 }
 

@@ -24,6 +24,7 @@
 #include "robust.h"
 #include "shared.h"
 #include "sleepers.h"
+#include "slow_looks.h"
 #include "turns.h"
 
 /* gsync_wait's and gsync_wake's flags.  */
@@ -57,14 +58,6 @@ enum { OWNER_LOOK_MS = 200, OWNER_LOOKS = 10 };
 enum { LOOK_PER_THREAD_MS = 2 };
 static unsigned looking_threads;
 
-/* The time of day can be set, so a waiter reads it again after this time.  */
-enum { CLOCK_LOOK_MS = 1000 };
-
-/* A wake-up in shared anonymous memory can go astray, so a waiter reads the word again after this
-   time.  A stopped process can take it.  A fork or a write can also give the memory a new object,
-   as long as no other task has it.  */
-enum { SHARED_LOOK_MS = 1000 };
-
 /* The kernel does not tell how many threads it wakes, so the waiting ones are counted here.  Words
    whose addresses differ by a multiple of 256 bytes share a count.  So a wake-up returns a guess,
    which musl does not use.  */
@@ -84,6 +77,7 @@ futex_after_fork (void)
   memset (own, 0, sizeof own);
   looking_threads = 0;
   sleepers_after_fork ();
+  slow_looks_after_fork ();
 }
 
 static unsigned
@@ -294,6 +288,10 @@ wait_until (volatile int *address, int value, long until, int op)
   bool file = in_file (address, op);
   bool owned = !(op & PRIVATE_FLAG) && robust_names_owner (value);
   int shared = sharing (address);
+  /* The time of day can be set, and a wake-up in shared anonymous memory can go astray.  A stopped
+     process can take it.  A fork or a write can also give the memory a new object, as long as no
+     other task has it.  */
+  bool looks_slowly = !file && !owned && (shared || (op & REALTIME_FLAG && until != LONG_MAX));
   struct waiters *waiters = waiters_of (address, op);
   int wakes = waiters ? waiters->wakes : 0;
   volatile int *counter = file ? sleepers_begin (shared_key (address)) : NULL;
@@ -312,13 +310,14 @@ wait_until (volatile int *address, int value, long until, int op)
   if (waiters && !file)
     __atomic_add_fetch (&waiters->count, 1, __ATOMIC_SEQ_CST);
   __atomic_add_fetch (&looking_threads, file || owned, __ATOMIC_RELAXED);
+  if (looks_slowly)
+    slow_looks_begin ();
   posix_interruptible_begin ();
   do
     {
-      unsigned most = file || owned        ? look_ms (address, file, looks)
-                      : shared             ? SHARED_LOOK_MS
-                      : op & REALTIME_FLAG ? CLOCK_LOOK_MS
-                                           : WAIT_MS_MAX;
+      unsigned most = file || owned  ? look_ms (address, file, looks)
+                      : looks_slowly ? slow_looks_ms ()
+                                     : WAIT_MS_MAX;
       unsigned ms = left_ms (op, until, most);
 
       if (posix_interrupted ())
@@ -347,6 +346,8 @@ wait_until (volatile int *address, int value, long until, int op)
     }
   while (result == -ETIMEDOUT && now_ns (op) < until);
   posix_interruptible_end ();
+  if (looks_slowly)
+    slow_looks_end ();
   __atomic_sub_fetch (&looking_threads, file || owned, __ATOMIC_RELAXED);
   if (file)
     sleepers_end (counter);

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Thousands of waiters do not stop the machine.  The checks of servers compare the
    processor time with that of a control, so a slow machine does not matter.  */
+#include <mach/gnumach.h>
 #include <poll.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
@@ -17,6 +20,7 @@ enum {
   EXCHANGES = 1000,
   CHILDREN = 600,
   SLEEPERS = 1500,
+  LOOKS_PER_S_MAX = 600, /* of all sleepers together */
   STACK_BYTES = 32768,
   QUIET_US = 300000,
   FACTOR_MAX = 4, /* of the control's time */
@@ -178,9 +182,9 @@ sleep_long (void *unused)
   return NULL;
 }
 
-/* The kernel's work for a wake-up grows with the number of sleepers.  */
-static void
-test_sleepers (void)
+/* Returns the number of threads that have started.  */
+static int
+start_sleepers (void *(*sleeper) (void *), void *argument)
 {
   pthread_attr_t small;
   pthread_t thread;
@@ -189,8 +193,16 @@ test_sleepers (void)
   pthread_attr_init (&small);
   pthread_attr_setstacksize (&small, STACK_BYTES);
   for (int i = 0; i < SLEEPERS; i++)
-    sleepers += pthread_create (&thread, &small, sleep_long, NULL) == 0;
+    sleepers += pthread_create (&thread, &small, sleeper, argument) == 0;
   usleep (QUIET_US);
+  return sleepers;
+}
+
+/* The kernel's work for a wake-up grows with the number of sleepers.  */
+static void
+test_sleepers (void)
+{
+  const int sleepers = start_sleepers (sleep_long, NULL);
   const long begun_ms = processor_ms (mach_task_self ());
   sleep (3);
   const long ms = processor_ms (mach_task_self ()) - begun_ms;
@@ -198,9 +210,68 @@ test_sleepers (void)
          "threads in a long sleep use no processor time", "%d threads, %ld ms", sleepers, ms);
 }
 
+static _Atomic unsigned looks;
+
+typeof (gsync_wait) __real_gsync_wait, __wrap_gsync_wait;
+
+kern_return_t
+__wrap_gsync_wait (task_t task, vm_address_t word, unsigned low, unsigned high, natural_t ms,
+                   int flags)
+{
+  looks++;
+  return __real_gsync_wait (task, word, low, high, ms, flags);
+}
+
+static void *
+await_hour (void *semaphore)
+{
+  sem_timedwait (semaphore, &(struct timespec){ .tv_sec = time (NULL) + 3600 });
+  return NULL;
+}
+
+static void *
+await_post (void *semaphore)
+{
+  sem_wait (semaphore);
+  return NULL;
+}
+
+/* Returns how often the threads of AWAIT wake in a second.  SHARING is for the semaphore's
+   mmap.  */
+static int
+count_looks (void *(*await) (void *), int sharing)
+{
+  sem_t *semaphore
+      = mmap (NULL, sizeof (sem_t), PROT_READ | PROT_WRITE, sharing | MAP_ANONYMOUS, -1, 0);
+
+  sem_init (semaphore, sharing == MAP_SHARED, 0);
+  if (start_sleepers (await, semaphore) != SLEEPERS)
+    return 0;
+  sleep (3); /* the first threads have begun with short intervals */
+  const time_t begun = time (NULL);
+  looks = 0;
+  sleep (6);
+  return looks / (time (NULL) - begun);
+}
+
+static void
+test_looks (void *(*await) (void *), int sharing, const char *name)
+{
+  enum { UNIT = 10 };
+  int status = 0;
+
+  if (fork () == 0)
+    _exit (count_looks (await, sharing) / UNIT);
+  wait (&status);
+  const int per_second = WEXITSTATUS (status) * UNIT;
+  check (per_second > 0 && per_second <= LOOKS_PER_S_MAX, name, "%d times a second", per_second);
+}
+
 int
 main (void)
 {
+  test_looks (await_hour, MAP_PRIVATE, "many threads that wait for a time of day wake seldom");
+  test_looks (await_post, MAP_SHARED, "... and so do those that wait in shared memory");
   test_ends ();
   test_pollers ();
   test_sleepers ();
