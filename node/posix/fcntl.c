@@ -5,6 +5,7 @@
 #include "guard.h"
 #include "process.h"
 #include "prototypes.h"
+#include "queues.h"
 #include "request_limit.h"
 #include <fcntl.h>
 #include <limits.h>
@@ -379,7 +380,10 @@ port_command (int fd, struct open_port *open_port, int command, long argument)
   switch (command)
     {
     case F_GETFL:
-      return get_flags (port);
+      result = get_flags (port);
+      return result >= 0 && open_port->queue
+                 ? (result & ~O_ACCMODE) | queue_access (open_port->queue)
+                 : result;
     case F_SETFL:
       return set_flags (port, argument);
     case F_GETLK:

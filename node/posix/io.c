@@ -209,7 +209,7 @@ transfer_parts (int fd, const struct iovec *parts, int count, loff_t offset, boo
       result = reads && (open_port->may_be_terminal || open_port->is_controlling)
                    ? posix_error (terminal_may_read (open_port))
                    : 0;
-      if (open_port->epoll)
+      if (open_port->epoll || open_port->queue)
         result = -EINVAL;
       if (open_port->signals && size > 0)
         {

@@ -44,7 +44,7 @@ struct queue
 {
   struct queue_file *file;
   int messages_max, message_bytes;
-  volatile int flags; /* the access mode and O_NONBLOCK */
+  int access;         /* O_RDONLY, O_WRONLY or O_RDWR; the file itself is open for both */
   volatile int users; /* the open port, and threads in posix_mq_await */
 };
 

@@ -8,6 +8,7 @@
 #include "resources.h"
 #include <errno.h>
 #include <fcntl.h>
+#include <hurd/io.h>
 #include <limits.h>
 #include <mqueue.h>
 #include <poll.h>
@@ -87,7 +88,7 @@ queue_events (const struct queue *queue)
 
 /* Maps the queue file FD.  -errno if it is none.  */
 static long
-map_queue (int fd, int flags, struct queue **result)
+map_queue (int fd, int access, struct queue **result)
 {
   struct stat status;
   struct queue_file *file;
@@ -108,7 +109,7 @@ map_queue (int fd, int flags, struct queue **result)
   if (vm_allocate (mach_task_self (), &page, sizeof *queue, TRUE) == KERN_SUCCESS)
     {
       queue = (struct queue *)page;
-      *queue = (struct queue){ file, file->messages_max, file->message_bytes, flags, 1 };
+      *queue = (struct queue){ file, file->messages_max, file->message_bytes, access, 1 };
     }
   if (queue && file->magic == MAGIC && queue->messages_max > 0 && queue->message_bytes > 0
       && (size_t)status.st_size == file_bytes (queue->messages_max, queue->message_bytes))
@@ -149,7 +150,7 @@ attach_queue (int fd, int flags)
 
   if (!open_port)
     return -EBADF;
-  error = map_queue (fd, flags & (O_ACCMODE | O_NONBLOCK), &open_port->queue);
+  error = map_queue (fd, flags & O_ACCMODE, &open_port->queue);
   open_port_put (open_port);
   return error;
 }
@@ -157,7 +158,8 @@ attach_queue (int fd, int flags)
 static long
 open_queue (const char *path, int flags)
 {
-  long fd = sys_open (path, O_RDWR | O_CLOEXEC, 0), error = fd < 0 ? 0 : attach_queue (fd, flags);
+  long fd = sys_open (path, O_RDWR | O_CLOEXEC | (flags & O_NONBLOCK), 0);
+  long error = fd < 0 ? 0 : attach_queue (fd, flags);
 
   if (error)
     sys_close (fd);
@@ -174,7 +176,7 @@ create_queue (const char *path, int flags, unsigned mode, const struct mq_attr *
   if (file_bytes (attributes->mq_maxmsg, attributes->mq_msgsize)
       > resource_limits[RLIMIT_MSGQUEUE].rlim_cur)
     return -EMFILE;
-  fd = sys_open (FOLDER, O_RDWR | O_TMPFILE | O_CLOEXEC, mode & 0777);
+  fd = sys_open (FOLDER, O_RDWR | O_TMPFILE | O_CLOEXEC | (flags & O_NONBLOCK), mode & 0777);
   if (fd < 0)
     return fd;
   error = write_queue (fd, attributes);
@@ -244,13 +246,31 @@ sys_mq_unlink (const char *name)
 
 /* ---- messages */
 
+int
+queue_access (const struct queue *queue)
+{
+  return queue->access;
+}
+
+/* Returns O_NONBLOCK, 0 or -errno.  The server keeps the flag, because a fork shares it.  */
+static long
+nonblocking_flag (const struct open_port *open_port)
+{
+  int modes = 0, error = PERSISTENT (io_get_openmodes (open_port->port, &modes));
+
+  return error ? posix_error (error) : modes & HURD_O_NONBLOCK ? O_NONBLOCK : 0;
+}
+
 /* Waits until COUNTER is no longer SEEN.  UNTIL is a time of day, or NULL.  */
 static long
-wait_for_change (const struct queue *queue, struct common_wait *wait, volatile int *counter,
+wait_for_change (const struct open_port *open_port, struct common_wait *wait, volatile int *counter,
                  int seen, const struct timespec *until)
 {
-  if (queue->flags & O_NONBLOCK)
-    return -EAGAIN;
+  const struct queue *queue = open_port->queue;
+  const long flag = nonblocking_flag (open_port);
+
+  if (flag)
+    return flag < 0 ? flag : -EAGAIN;
   if (until && !posix_is_time (until))
     return -EINVAL;
   return common_await_change (&queue->file->lock, wait, counter, seen, FUTEX_WAIT_TIME_OF_DAY,
@@ -351,7 +371,7 @@ send_message (struct open_port *open_port, const char *data, size_t size, unsign
   int pid = 0, seen;
   long error;
 
-  if ((queue->flags & O_ACCMODE) == O_RDONLY)
+  if (queue->access == O_RDONLY)
     return -EBADF;
   if (priority >= PRIORITIES)
     return -EINVAL;
@@ -387,7 +407,7 @@ send_message (struct open_port *open_port, const char *data, size_t size, unsign
         }
       common_unlock (&queue->file->lock);
       if (error == -EAGAIN)
-        error = wait_for_change (queue, &wait, &file->received, seen, until);
+        error = wait_for_change (open_port, &wait, &file->received, seen, until);
       if (error && error != COMMON_LOCK_LOST)
         {
           common_wait_end (&file->lock, &wait);
@@ -397,15 +417,16 @@ send_message (struct open_port *open_port, const char *data, size_t size, unsign
 }
 
 static long
-receive_message (struct queue *queue, char *data, size_t size, unsigned *priority,
+receive_message (struct open_port *open_port, char *data, size_t size, unsigned *priority,
                  const struct timespec *until)
 {
+  struct queue *queue = open_port->queue;
   struct queue_file *file = queue->file;
   struct common_wait wait = {};
   long result = 0;
   int seen;
 
-  if ((queue->flags & O_ACCMODE) == O_WRONLY)
+  if (queue->access == O_WRONLY)
     return -EBADF;
   if (size < (size_t)queue->message_bytes)
     return -EMSGSIZE;
@@ -449,7 +470,7 @@ receive_message (struct queue *queue, char *data, size_t size, unsigned *priorit
         break;
       note_receiver (file, 0, sys_getpid ());
       common_unlock (&queue->file->lock);
-      result = wait_for_change (queue, &wait, &file->sent, seen, until);
+      result = wait_for_change (open_port, &wait, &file->sent, seen, until);
       common_lock_in_turn (&queue->file->lock, &wait);
       note_receiver (file, sys_getpid (), 0);
     }
@@ -494,7 +515,7 @@ sys_mq_timedreceive (int fd, char *data, size_t size, unsigned *priority,
 
   if (!queue)
     return -EBADF;
-  result = receive_message (queue, data, size, priority, until);
+  result = receive_message (open_port, data, size, priority, until);
   open_port_put (open_port);
   return result;
 }
@@ -507,17 +528,21 @@ sys_mq_getsetattr (int fd, const struct mq_attr *new, struct mq_attr *old)
 
   if (!queue)
     return -EBADF;
-  if (old)
+  const bool never_waits = new && new->mq_flags & O_NONBLOCK; /* OLD may be the same */
+  long result = old ? nonblocking_flag (open_port) : 0;
+  if (old && result >= 0)
     {
       common_lock (&queue->file->lock);
-      *old = (struct mq_attr){ .mq_flags = queue->flags & O_NONBLOCK,
+      *old = (struct mq_attr){ .mq_flags = result,
                                .mq_maxmsg = queue->messages_max,
                                .mq_msgsize = queue->message_bytes,
                                .mq_curmsgs = count_messages (queue) };
       common_unlock (&queue->file->lock);
     }
-  if (new)
-    queue->flags = (queue->flags & O_ACCMODE) | (new->mq_flags &O_NONBLOCK);
+  if (new && result >= 0)
+    result
+        = posix_error (PERSISTENT ((never_waits ? io_set_some_openmodes : io_clear_some_openmodes) (
+            open_port->port, HURD_O_NONBLOCK)));
   open_port_put (open_port);
-  return 0;
+  return result < 0 ? result : 0;
 }

@@ -11,6 +11,9 @@ struct queue;
 /* Gives back one of the queue's users.  The last one frees it.  */
 void queue_leave (struct queue *queue);
 
+/* Returns O_RDONLY, O_WRONLY or O_RDWR, as mq_open was asked.  */
+int queue_access (const struct queue *queue);
+
 /* Ends this process's registration by mq_notify, if it has one.  */
 void notice_end (struct queue *queue);
 

@@ -88,7 +88,8 @@ sys_ftruncate (int fd, long size)
 
   if (!open_port)
     return -EBADF;
-  result = size < 0 ? -EINVAL : set_size (record_locks_writer (open_port), size);
+  result
+      = size < 0 || open_port->queue ? -EINVAL : set_size (record_locks_writer (open_port), size);
   open_port_put (open_port);
   return result;
 }

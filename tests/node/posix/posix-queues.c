@@ -533,6 +533,30 @@ test_poll (void)
   mq_close (queue);
 }
 
+static void
+test_flags (void)
+{
+  mqd_t queue = mq_open (other_name, O_CREAT | O_RDONLY, 0600, &size);
+  struct timespec end = soon (5000);
+  char text[BYTES];
+
+  mq_unlink (other_name);
+  if (fork () == 0)
+    _exit (mq_setattr (queue, &(struct mq_attr){ .mq_flags = O_NONBLOCK }, NULL));
+  wait (NULL);
+  check (mq_timedreceive (queue, text, sizeof text, NULL, &end) < 0 && errno == EAGAIN,
+         "a child shares O_NONBLOCK of a queue", "errno %d", errno);
+  check ((fcntl (queue, F_GETFL) & (O_ACCMODE | O_NONBLOCK)) == (O_RDONLY | O_NONBLOCK),
+         "F_GETFL tells a queue's flags", "%#x", fcntl (queue, F_GETFL));
+  fcntl (queue, F_SETFL, 0);
+  end = soon (TICK_MS);
+  check (mq_timedreceive (queue, text, sizeof text, NULL, &end) < 0 && errno == ETIMEDOUT,
+         "F_SETFL changes them", "errno %d", errno);
+  check (write (queue, "text", 4) < 0 && ftruncate (queue, 0) < 0,
+         "the calls for files cannot damage a queue", "they can");
+  mq_close (queue);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -552,5 +576,6 @@ main (int argc, char **argv)
   test_busy_lock ();
   test_other_user ();
   test_poll ();
+  test_flags ();
   return check_result ("posix-queues");
 }
