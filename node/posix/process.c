@@ -382,11 +382,15 @@ sys_wait4 (int pid, int *status, int options, struct rusage *usage)
 long
 sys_waitid (int type, int id, siginfo_t *info, int options, struct rusage *usage)
 {
-  int pid = type == P_ALL ? -1 : type == P_PGID ? -id : id, status = 0, child = 0, error;
+  int status = 0, child = 0, error;
 
-  if ((type != P_ALL && type != P_PGID && type != P_PID)
+  if (!(type == P_ALL || (type == P_PGID && id >= 0) || (type == P_PID && id > 0))
       || options & ~(WNOHANG | WNOWAIT | WEXITED | WSTOPPED | WCONTINUED | WAIT_OPTIONS_IGNORED))
     return -EINVAL;
+  /* -1 means any child, so the request can name group 1 only as the caller's own.  */
+  if (type == P_PGID && id == 1 && sys_getpgid (0) != 1)
+    return -ECHILD;
+  const int pid = type == P_ALL ? -1 : type == P_PID ? id : id == 1 ? 0 : -id;
   error = wait_child (pid, wait_options (options), &status, &child, usage);
   if (error && error != HURD_EWOULDBLOCK)
     return posix_error (error);

@@ -294,9 +294,28 @@ test_group_is_left (void)
          status);
 }
 
+static void
+test_odd_ids (void)
+{
+  pid_t child = fork ();
+  siginfo_t info;
+
+  if (child == 0)
+    _exit (setpgid (0, 0));
+  waitid (P_PID, child, &info, WEXITED | WNOWAIT);
+  check (waitid (P_PGID, 1, &info, WEXITED | WNOHANG) < 0 && errno == ECHILD,
+         "waitid for group 1 takes no other child", "errno %d", errno);
+  check (waitid (P_PID, -1, &info, WEXITED) < 0 && errno == EINVAL
+             && waitid (P_PID, 0, &info, WEXITED) < 0 && errno == EINVAL
+             && waitid (P_PGID, -child, &info, WEXITED) < 0 && errno == EINVAL
+             && waitpid (child, NULL, 0) == child,
+         "waitid refuses ids that name nothing", "errno %d", errno);
+}
+
 int
 main (void)
 {
+  test_odd_ids ();
   test_temporary_mask ();
   test_disabled_cancellation ();
   test_dead_owner ();
