@@ -44,6 +44,7 @@ static long
 write_port (struct open_port *file, mach_port_t port, const void *buffer, size_t size,
             loff_t offset)
 {
+  struct send_time time = socket_send_begins ();
   size_t done = 0;
   long allowed = limits_write (port, size, offset);
 
@@ -74,6 +75,8 @@ write_port (struct open_port *file, mach_port_t port, const void *buffer, size_t
       done += amount;
       if (amount < part && appends (file, port, offset))
         break; /* the disk is full, and the rest could follow another writer's data */
+      if (done < size && file->is_stream && socket_send_is_late (port, &time))
+        break;
       posix_self ()->stage = CALL_PARTLY_DONE;
       if (offset != AT_FILE_POSITION)
         offset += amount;

@@ -158,13 +158,14 @@ static long
 send_data (struct open_port *socket, const char *data, size_t size, int flags,
            const struct sockaddr *name, socklen_t name_size, struct socket_rights *rights)
 {
+  struct send_time time = socket_send_begins ();
   struct socket_rights none = {};
   long sent, more;
 
   if (name_size == 0)
     name = NULL;
   sent = more = send_part (socket, data, size, flags, name, name_size, rights);
-  while (more > 0 && (size_t)sent < size)
+  while (more > 0 && (size_t)sent < size && !socket_send_is_late (socket->port, &time))
     {
       posix_self ()->stage = CALL_PARTLY_DONE;
       more = send_part (socket, data + sent, size - sent, flags | MSG_NOSIGNAL, name, name_size,

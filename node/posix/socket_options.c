@@ -30,6 +30,9 @@ enum { OPTION_PAIRS = sizeof option_pairs / sizeof *option_pairs };
 
 enum { HURD_IP_TOS = 3, HURD_IP_TTL = 4 };
 
+/* This process has used SO_SNDTIMEO.  The writes of other programs do not read the clock.  */
+static bool knows_send_limit;
+
 /* The Hurd has BSD's numbers for the first options of IPPROTO_IP.  Later ones keep Linux's.  */
 static bool
 convert_ip (int *option)
@@ -83,6 +86,8 @@ sys_setsockopt (int fd, int level, int option, const void *given, socklen_t size
     error = socket_setopt (socket->port, level, option, (char *)value, size);
   if (error == 0 && level == IPPROTO_UDP && (option == UDP_SEGMENT || option == UDP_GRO))
     socket_batch_enable (socket);
+  if (error == 0 && level == HURD_SOL_SOCKET && option == HURD_SO_SNDTIMEO)
+    knows_send_limit = true;
   open_port_put (socket);
   return error == MIG_BAD_ID ? -ENOTSOCK : posix_error (error);
 }
@@ -177,16 +182,49 @@ socket_get_option (mach_port_t socket, int option, void *value, size_t *size)
   return 0;
 }
 
-bool
-socket_has_time_limit (int fd, int option)
+/* Returns the limit OPTION of PORT: HURD_SO_RCVTIMEO or HURD_SO_SNDTIMEO.  0: there is none, or the
+   answer is late.  */
+static long
+limit_ns (mach_port_t port, int option)
 {
   struct posix_thread *self = posix_self ();
   const unsigned before_ms = self->request_limit_ms;
   struct timeval limit = {};
-  socklen_t size = sizeof limit;
 
   self->request_limit_ms = posix_grace_ms (self); /* handlers wait meanwhile */
-  sys_getsockopt (fd, SOL_SOCKET, option, &limit, &size);
+  socket_get_option (port, option, &limit, &(size_t){ sizeof limit });
   self->request_limit_ms = before_ms;
-  return timerisset (&limit);
+  return posix_timespec_ns (&(struct timespec){ limit.tv_sec, limit.tv_usec * 1000 });
+}
+
+bool
+socket_has_time_limit (int fd, int option)
+{
+  struct open_port *socket = fd_get (fd);
+
+  if (!socket)
+    return false;
+  long ns = limit_ns (socket->port, option == SO_RCVTIMEO ? HURD_SO_RCVTIMEO : HURD_SO_SNDTIMEO);
+  open_port_put (socket);
+  return ns > 0;
+}
+
+struct send_time
+socket_send_begins (void)
+{
+  return (struct send_time){ knows_send_limit ? posix_monotonic_ns () : 0, -1 };
+}
+
+bool
+socket_send_is_late (mach_port_t port, struct send_time *time)
+{
+  if (time->limit_ns < 0)
+    time->limit_ns = limit_ns (port, HURD_SO_SNDTIMEO);
+  if (time->limit_ns <= 0)
+    return false;
+  knows_send_limit = true;
+  if (time->begun_ns == 0)
+    time->begun_ns = posix_monotonic_ns ();
+  /* The server counts in ticks, so its wait can end a little early.  */
+  return posix_monotonic_ns () - time->begun_ns >= time->limit_ns - POSIX_TICK_NS;
 }

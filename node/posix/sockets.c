@@ -349,18 +349,21 @@ sys_listen (int fd, int backlog)
   return refused (error);
 }
 
-/* Makes a descriptor for CONNECTION.  Its own server, not that of the listening socket, knows the
-   peer's name.  */
+/* Makes a descriptor for CONNECTION.  Its own server, not that of LISTENER, knows the peer's
+   name.  */
 static long
 accepted (mach_port_t connection, mach_port_t peer, struct sockaddr *name, socklen_t *size,
-          int flags, struct port_server server)
+          int flags, const struct open_port *listener)
 {
-  long fd = install (connection, flags, server);
+  long fd = install (connection, flags, listener->server);
   struct open_port *socket = fd >= 0 ? fd_get (fd) : NULL;
   bool is_told = address_tell (socket, peer, name, size);
 
   if (socket)
-    open_port_put (socket);
+    {
+      socket->passes_credentials = listener->passes_credentials;
+      open_port_put (socket);
+    }
   if (is_told)
     return fd;
   sys_close (fd);
@@ -380,7 +383,7 @@ sys_accept4 (int fd, struct sockaddr *name, socklen_t *size, int flags)
   error = fd_reserve () ? INTERRUPTIBLE (TAKING (socket->port,
                                                  socket_accept (socket->port, &connection, &peer)))
                         : HURD_EMFILE;
-  result = error ? refused (error) : accepted (connection, peer, name, size, flags, socket->server);
+  result = error ? refused (error) : accepted (connection, peer, name, size, flags, socket);
   open_port_put (socket);
   fd_end_reservation ();
   return result;
