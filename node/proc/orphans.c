@@ -27,6 +27,8 @@ orphans_hang_up (pid_t group)
   static const int signals[] = { SIGHUP, SIGCONT };
   bool stopped = false;
 
+  if (group == HURD_PID_INIT)
+    return; /* the node's servers are in it, and so is each task without a known parent */
   for (const struct process *p = proc_server.processes; p; p = p->next)
     stopped |= p->pgrp == group && p->life == LIFE_STOPPED;
   if (!stopped || !group_is_orphaned (group))

@@ -12,6 +12,7 @@
 #include <hurd_abi.h>
 #include <pty.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
@@ -314,6 +315,21 @@ test_terminals_of_users (void)
     mach_port_deallocate (mach_task_self (), held[--count]);
 }
 
+/* The process server puts such a task into init's group, which is orphaned.  */
+static void
+test_stop_beside_servers (void)
+{
+  task_t task;
+  process_t process;
+
+  task_create (mach_task_self (), FALSE, &task);
+  bool is_stopped = proc_task2proc (getproc (), task, &process) == 0
+                    && proc_mark_stop (process, HURD_SIGTSTP, 0) == 0;
+  usleep (SETTLE_US);
+  task_terminate (task);
+  check (is_stopped && system ("true") == 0, "a stopped task does not hang up the servers", "%m");
+}
+
 int
 main (void)
 {
@@ -335,5 +351,6 @@ main (void)
   test_notice_of_leader ();
   test_without_user ();
   test_terminals_of_users ();
+  test_stop_beside_servers ();
   return check_result ("posix-sessions");
 }
