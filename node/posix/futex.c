@@ -23,8 +23,10 @@
 #include "prototypes.h"
 #include "robust.h"
 #include "shared.h"
+#include "signals.h"
 #include "sleepers.h"
 #include "slow_looks.h"
+#include "thread_list.h"
 #include "turns.h"
 
 /* gsync_wait's and gsync_wake's flags.  */
@@ -78,6 +80,7 @@ futex_after_fork (void)
   looking_threads = 0;
   sleepers_after_fork ();
   slow_looks_after_fork ();
+  thread_list_after_fork ();
 }
 
 static unsigned
@@ -492,13 +495,18 @@ sys_futex (volatile int *address, int op, int value, const struct timespec *time
     case WAIT_BITSET:
       if (!is_readable (timeout))
         return -EFAULT;
-      return wait_in_turn (address, value, deadline (op, timeout), op);
+      if (!thread_list_is_lock (address) || posix_self ()->thread != signal_state.thread)
+        return wait_in_turn (address, value, deadline (op, timeout), op);
+      thread_list_wait (value);
+      return 0;
     case FUTEX_GIVE_WAY:
       if (!is_readable (timeout))
         return -EFAULT;
       return give_way (address, deadline (op, timeout), op | REALTIME_FLAG);
     case WAKE:
     case WAKE_BITSET:
+      if (thread_list_is_lock (address))
+        thread_list_unlocked ();
       return wake (address, op, value);
     case CMP_REQUEUE:
       if (!posix_guarded_read ((const void *)address))

@@ -16,6 +16,7 @@
 #include "process.h"
 #include "robust.h"
 #include "signals.h"
+#include "thread_list.h"
 #include "pthread_impl.h"
 
 static_assert (sizeof (struct posix_thread) <= POSIX_AREA_WORDS * sizeof (long),
@@ -25,7 +26,6 @@ enum {
   INITIAL_FLAGS = 0x200, /* interrupts are enabled */
   FS_BASE_WORDS = sizeof (struct i386_fsgs_base_state) / sizeof (int),
   EXIT_BLOCK_SIZE = 2 * POSIX_PAGE_SIZE,
-  SWITCH_NONE = 0,
   TID_FIRST = 1 << 29,
   TID_COUNT = 1 << 28,
 };
@@ -376,6 +376,8 @@ finish_on_exit_block (struct exit_block *block)
   if (self.clear_tid)
     {
       __atomic_store_n (self.clear_tid, 0, __ATOMIC_SEQ_CST);
+      if (thread_list_is_lock (self.clear_tid))
+        thread_list_unlocked ();
       gsync_wake (mach_task_self (), (vm_offset_t)self.clear_tid, 0, 0);
     }
   for (;;)

@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Signals reach a thread that has just computed and now sleeps, while new threads keep the machine
-   busy.  Such a thread has a low priority, but must run in order to leave the kernel.  */
+   busy.  Such a thread has a low priority, but must run in order to leave the kernel.
+   Nor does a signal wait for the process's own busy threads.  */
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include "busy_loops.h"
 #include "check.h"
 #include "silent.h"
@@ -88,6 +90,40 @@ start_crowd (void)
   _exit (pause ());
 }
 
+/* musl's lock of the thread list.  Each start and end of a thread takes it.  */
+void __tl_lock (void), __tl_unlock (void);
+
+/* Frees the lock only for moments, as threads do that keep starting threads.  */
+[[noreturn]] static void
+crowd_list (int *turns)
+{
+  ualarm (REST_US, 0);
+  __tl_lock ();
+  for (usleep (2 * REST_US);; sched_yield ())
+    {
+      __tl_unlock ();
+      __tl_lock ();
+      ++*turns;
+    }
+}
+
+static void
+test_crowded_list (void)
+{
+  enum { TURNS_MAX = 5 };
+  int *turns = mmap (NULL, sizeof (int), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  pid_t child = fork ();
+
+  if (child == 0)
+    crowd_list (turns);
+  int status = status_in_time (child);
+  check (status == SIGALRM && *turns < TURNS_MAX,
+         "a signal goes first at the lock of the thread list", "status %d, %d turns", status,
+         *turns);
+  if (status == -1)
+    kill_and_wait (child);
+}
+
 int
 main (void)
 {
@@ -117,5 +153,6 @@ main (void)
              status);
     }
   end_busy_loops (loops);
+  test_crowded_list ();
   return check_result ("posix-starved");
 }
