@@ -97,9 +97,14 @@ filemap_sync (struct node *node, uint64_t offset, uint64_t bytes)
   return 0;
 }
 error_t
-filemap_sync_all (struct node *node, bool wait)
+filemap_sync_all (struct node *node)
 {
   return 0;
+}
+bool
+filemap_may_sync (const struct node *node, const struct ids *ids)
+{
+  return true;
 }
 uint64_t
 filemap_size (const struct node *node)
@@ -113,7 +118,7 @@ filemap_losses (const struct node *node, bool *go_on)
 }
 
 error_t
-filemap_sync_everything (bool wait)
+filemap_sync_everything (const struct ids *ids)
 {
   return 0;
 }

@@ -372,8 +372,8 @@ may_sync_unawaited (struct user_pager_info *map)
   return true;
 }
 
-error_t
-filemap_sync_all (struct node *node, bool wait)
+static error_t
+sync_file (struct node *node, bool wait)
 {
   struct user_pager_info *map = node->filemap;
   struct pager *pager
@@ -394,6 +394,18 @@ filemap_sync_all (struct node *node, bool wait)
   return error;
 }
 
+error_t
+filemap_sync_all (struct node *node)
+{
+  return sync_file (node, true);
+}
+
+bool
+filemap_may_sync (const struct node *node, const struct ids *ids)
+{
+  return !access_check_owner (node, ids) || !access_check (node, ids, MAY_WRITE);
+}
+
 uint32_t
 filemap_losses (const struct node *node, bool *go_on)
 {
@@ -404,7 +416,7 @@ filemap_losses (const struct node *node, bool *go_on)
 }
 
 error_t
-filemap_sync_everything (bool wait)
+filemap_sync_everything (const struct ids *ids)
 {
   uint64_t end_us = server_now_us () + TMPFS_SYNCFS_US;
   size_t count = 0;
@@ -413,17 +425,17 @@ filemap_sync_everything (bool wait)
   if (!nodes)
     return HURD_ENOMEM;
   for (struct user_pager_info *map = maps.all; map; map = map->next)
-    if (map->writable && map->node->links > 0)
+    if (map->writable && map->node->links > 0 && (!ids || filemap_may_sync (map->node, ids)))
       {
         nodes[count++] = map->node;
         node_ref (map->node);
       }
   for (size_t i = 0; i < count; i++)
     {
-      bool late = wait && server_now_us () > end_us;
-      if (wait && !late)
+      bool late = server_now_us () > end_us;
+      if (!late)
         server_will_work (TMPFS_SYNCFS_FILE_US);
-      error_t result = filemap_sync_all (nodes[i], wait && !late);
+      error_t result = sync_file (nodes[i], !late);
       if (!error)
         error = late ? HURD_ETIMEDOUT : result;
       node_drop (&server.store, nodes[i]);

@@ -40,14 +40,18 @@ error_t filemap_confirm (struct node *node);
 /* Writes the pages in this range that kernels have changed to the store.  WAITS.  HURD_EUSERS if
    too many requests wait; HURD_EIO if a page was lost with a kernel.  */
 error_t filemap_sync (struct node *node, uint64_t offset, uint64_t bytes);
-/* The same for the whole file.  Without WAIT it waits for no kernel, and does nothing if the last
-   such sync began less than TMPFS_SYNC_AGAIN_US ago.  The request can rest in both cases.  */
-error_t filemap_sync_all (struct node *node, bool wait);
-/* The same for all files that have a name.  The data of the others ends with their last user.  One
-   of them is the clock's wired page, which the kernel would never return.
+/* The same for the whole file.  It also serves clients that do not ask to wait.  Their syncs
+   could otherwise make a kernel send pages faster than its link takes them.  */
+error_t filemap_sync_all (struct node *node);
+/* Tells whether IDS may sync NODE without having it open.  A sync delays the file's writers, so
+   only the owner may, and users who may write.  */
+bool filemap_may_sync (const struct node *node, const struct ids *ids);
+/* Calls filemap_sync_all for each file that IDS may sync; NULL may sync all.  Leaves out files
+   without a name, whose data ends with their last user.  One of them is the clock's wired page,
+   which the kernel would never return.
    Returns the first error; HURD_ETIMEDOUT if files were left after TMPFS_SYNCFS_US.  Their kernels
-   are still asked.  */
-error_t filemap_sync_everything (bool wait);
+   are still asked, at most once in TMPFS_SYNC_AGAIN_US.  */
+error_t filemap_sync_everything (const struct ids *ids);
 /* Returns a number that grows whenever a kernel is lost that may have changed NODE.  A kernel
    counts only when it has heard of its loss.  Until then its programs can lose further changes, and
    *GO_ON is true.  GO_ON may be NULL.  */

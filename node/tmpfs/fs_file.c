@@ -132,7 +132,7 @@ set_times (open_t open, struct timespec accessed, struct timespec modified)
   if (error)
     return error;
   /* Pages that kernels have written until now must not set the time later.  */
-  error = filemap_sync_all (open_node (open), true);
+  error = filemap_sync_all (open_node (open));
   if (!error) /* nor must earlier writes to a named pipe */
     error = fifo_update_times (open_node (open), MACH_PORT_NULL);
   /* The owner may have changed meanwhile.  A lost page (EIO) cannot change the time later.  */
@@ -258,9 +258,12 @@ S_file_sync (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, in
     return HURD_EINVAL;
   if (omit_metadata == HURD_SYNC_GATHERED && !wait)
     return 0; /* only netmsg gathers */
+  if (!(open->description->flags & (HURD_O_READ | HURD_O_WRITE))
+      && !filemap_may_sync (open_node (open), open->ids))
+    return HURD_EBADF;
   if (cache_take_loss (open))
     return HURD_EIO;
-  error_t error = filemap_sync_all (open_node (open), wait);
+  error_t error = filemap_sync_all (open_node (open));
   if (error && error != HURD_EIO)
     return error;
   /* Each open file hears of lost changes at least once, as on Linux.  */
@@ -276,9 +279,9 @@ S_file_syncfs (open_t open, mach_port_t reply, mach_msg_type_name_t reply_type, 
 {
   if (!open)
     return HURD_EOPNOTSUPP;
-  if (do_children)
+  if (do_children && ids_are_unlimited (open->ids)) /* a translator would not learn the user */
     translators_sync (wait, reply);
-  return filemap_sync_everything (wait);
+  return filemap_sync_everything (open->ids);
 }
 
 kern_return_t

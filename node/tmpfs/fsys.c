@@ -186,7 +186,7 @@ S_fsys_syncfs (control_t control, mach_port_t reply, mach_msg_type_name_t reply_
     return HURD_EOPNOTSUPP;
   if (children)
     translators_sync (wait, reply);
-  return filemap_sync_everything (wait);
+  return filemap_sync_everything (NULL);
 }
 
 kern_return_t

@@ -13,10 +13,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "check.h"
+#include "silent.h"
 
 enum { OWNER = 1000, STRANGER = 1001, KINDS = 2, TURNS = 4 };
 
@@ -125,6 +127,43 @@ test_terminal_of_another (void)
          "it can");
 }
 
+/* Tells whether a sync of everything by DIRECTORY fetches a changed page of the file FD.  A
+   returned page sets the file's time.  The request does not ask to wait.  */
+static bool
+sync_reaches (int directory, int fd)
+{
+  char *page = mmap (NULL, 1, PROT_WRITE, MAP_SHARED, fd, 0);
+  struct stat status = {};
+
+  futimens (fd, (struct timespec[2]){});
+  ++*page;
+  file_syncfs (getdport (directory), FALSE, TRUE);
+  fstat (fd, &status);
+  return status.st_mtime != 0;
+}
+
+/* A sync slows the writers of mapped files, also on other machines.  */
+static void
+test_syncs (void)
+{
+  int stranger = open_as (".", STRANGER, STRANGER), reader = open_as (".", 0, HURD_GID_READERS);
+  int fd = open ("own", O_RDWR);
+  mach_port_t translator = silent_port (), below = getdport (creat ("translated", 0600));
+  struct message request;
+
+  ftruncate (fd, 1);
+  check (sync_reaches (open_as (".", OWNER, OWNER), fd), "a user's sync fetches that user's pages",
+         "it does not");
+  file_set_translator (below, 0, HURD_FS_TRANS_SET, 0, NULL, 0, translator,
+                       MACH_MSG_TYPE_COPY_SEND);
+  check (!sync_reaches (stranger, fd) && !sync_reaches (reader, fd), "... but not those of others",
+         "it does");
+  check (!receive (translator, &request, 0), "... and it reaches no translator", "it does");
+  mach_port_destroy (mach_task_self (), translator);
+  check (file_sync (getdport (openat (stranger, "own", O_PATH)), TRUE, FALSE) == HURD_EBADF,
+         "a stranger cannot sync a file by its name alone", "it can");
+}
+
 int
 main (void)
 {
@@ -144,6 +183,7 @@ main (void)
   test_new_disk ("mkdir -m 1700 new", 01700, "a disk has the mode and owner of its mount point");
   test_new_disk (": >new && chmod 640 new", 0750, "... and a file's readers may search it");
   test_closed_files ();
+  test_syncs ();
   test_terminal_of_another ();
   system ("settrans -fg below; netmsg stop; rm -r /tmp/permissions");
   return check_result ("posix-permissions");
