@@ -38,19 +38,13 @@ enum {
      shows. Counting them takes time.  */
   KERNEL_PERCENT = 5,
   TASK_TABLE_BYTES = 64 << 10, /* any task may have so much in page tables */
-  PORT_BYTES = 170,
-  PORTS_MANY = 20000, /* in one task; fewer do not matter */
-  MAPPING_BYTES = 170,
-  MAPPINGS_FEW = 1000,  /* any program may have so many */
-  MESSAGES_MANY = 1000, /* waiting for one task; nobody can tell how long they are */
-  MESSAGES_FEW = 2,     /* so many replies may wait for any stopped program */
+  MESSAGES_FEW = 2,            /* so many replies may wait for any stopped program */
   MESSAGE_GUESS_BYTES = 1 << 20,
   PORTS_FEW = 48,              /* any program may have so many */
   PORT_GUESS_BYTES = 64 << 10, /* that a server keeps for a further one: a full pipe */
-  THREADS_MANY = 5000,
-  EMPTY_MANY = 64,       /* tasks without threads */
-  SUDDEN_PERCENT = 3,    /* growth of the kernel's memory, which a program must have caused */
-  USUAL_PER_LOOK = 5000, /* it may grow by this part of the memory between two looks */
+  EMPTY_MANY = 64,             /* tasks without threads */
+  SUDDEN_PERCENT = 3,          /* growth of the kernel's memory, which a program must have caused */
+  USUAL_PER_LOOK = 5000,       /* it may grow by this part of the memory between two looks */
   LOOKS_PER_COUNT = 5,
   LOOKED_AT_MAX = 8192, /* tasks */
 };
@@ -118,26 +112,14 @@ messages_of (mach_port_t task)
   return messages > MESSAGES_FEW || memory.none_is_large ? messages : 0;
 }
 
-/* Returns about how much of the kernel's memory TASK uses, if it is much.  */
-static vm_size_t
-count_kernel_bytes (mach_port_t task)
-{
-  vm_size_t ports, messages = usage_messages (task, &ports);
-
-  if (messages >= MESSAGES_MANY || ports == USAGE_COUNTLESS || usage_threads (task) >= THREADS_MANY)
-    return memory_bytes / 2;
-  vm_size_t mappings = usage_mappings (task);
-  if (mappings == USAGE_COUNTLESS)
-    return memory_bytes / 2;
-  return (ports < PORTS_MANY ? 0 : ports * PORT_BYTES)
-         + (mappings < MAPPINGS_FEW ? 0 : mappings * MAPPING_BYTES);
-}
-
-/* The same, but 0 if TASK keeps its map locked.  */
+/* Returns usage_kernel_bytes, but half of the memory for a countless use.  0 if TASK keeps its map
+   locked.  */
 static vm_size_t
 kernel_bytes (mach_port_t task)
 {
-  return errand_run (count_kernel_bytes, task);
+  vm_size_t bytes = errand_run (usage_kernel_bytes, task);
+
+  return bytes == USAGE_COUNTLESS ? memory_bytes / 2 : bytes;
 }
 
 /* Returns usage_kept_bytes, or 0 if TASK keeps its map locked.  */
@@ -158,7 +140,7 @@ program_bytes (mach_port_t task)
              : usage_resident_bytes (task);
 }
 
-/* Returns kept_bytes, and a guess for the messages that wait for TASK.  message_bytes can miss
+/* Returns kept_bytes, and a guess for the messages that wait for TASK.  unowned_bytes can miss
    them, because it counts a shared page many times.
 
    The servers' limits together exceed the memory, and init cannot end a server.  So when the last
@@ -197,10 +179,20 @@ explained_bytes (mach_port_t task)
   return memory.none_is_large ? kept_bytes (task) : usage_possible_bytes (task);
 }
 
-/* Returns how much memory is in messages that wait.  Pages that are in use belong to a file, to a
-   task or to a message.  The first task is the kernel's, and its wired pages are left out.  */
+/* The same, but always exact for the node's servers.  They are few, and live so long that their
+   estimates grow to their whole address spaces.  */
 static vm_size_t
-message_bytes (const mach_port_t *tasks, unsigned count)
+closely_explained_bytes (mach_port_t task)
+{
+  return is_protected (task) && !errand_waits_for (task) ? kept_bytes (task)
+                                                         : explained_bytes (task);
+}
+
+/* Returns how much memory belongs neither to a file nor to a task, whose memory BYTES_OF tells.
+   Usually it is in messages that wait.  The first task is the kernel's, and its wired pages are
+   left out.  */
+static vm_size_t
+unowned_bytes (const mach_port_t *tasks, unsigned count, vm_size_t (*bytes_of) (mach_port_t task))
 {
   struct vm_statistics now;
   struct vm_cache_statistics files;
@@ -211,7 +203,7 @@ message_bytes (const mach_port_t *tasks, unsigned count)
   used = ((vm_size_t)now.active_count + now.inactive_count) * vm_page_size;
   known = (vm_size_t)files.cache_count * vm_page_size;
   for (unsigned i = 1; i < count; i++)
-    known += explained_bytes (tasks[i]);
+    known += bytes_of (tasks[i]);
   return used > known ? used - known : 0;
 }
 
@@ -220,7 +212,7 @@ message_bytes (const mach_port_t *tasks, unsigned count)
 static vm_size_t
 measure_messages (const mach_port_t *tasks, unsigned count, vm_size_t *bytes)
 {
-  vm_size_t sum = message_bytes (tasks, count),
+  vm_size_t sum = unowned_bytes (tasks, count, explained_bytes),
             messages = measure (tasks, count, messages_of, bytes);
 
   for (unsigned i = 0; i < count && messages > 0; i++)
@@ -441,7 +433,7 @@ end_largest (const mach_port_t *tasks, unsigned count, unsigned most)
   if (sum <= much)
     {
       much = memory_bytes / 100 * KERNEL_PERCENT;
-      sum = message_bytes (tasks, count);
+      sum = unowned_bytes (tasks, count, explained_bytes);
       if (sum > much && (sum = measure_messages (tasks, count, bytes)) == 0 && memory.last_are_free
           && memory.none_is_large && end_likeliest (tasks, count, most))
         return true;
@@ -495,8 +487,8 @@ end_large (const mach_port_t *tasks, unsigned count, unsigned most)
 
   if (memory.none_is_large)
     return end_above (tasks, count, usage_resident_bytes, large);
-  bool is_hidden
-      = message_bytes (tasks, count) > measure (tasks, count, usage_resident_bytes, bytes);
+  bool is_hidden = unowned_bytes (tasks, count, closely_explained_bytes)
+                   > measure (tasks, count, usage_resident_bytes, bytes);
   return end_above (tasks, count, is_hidden ? kept_bytes : usage_resident_bytes, large)
          || end_above (tasks, count, is_hidden ? usage_resident_bytes : kept_bytes, large);
 }

@@ -11,6 +11,12 @@ enum {
   PORTS_SEEN_MAX = 5000,  /* in one task; the others have as many messages */
   MAPPINGS_MANY = 65536,  /* Linux allows no more */
   OBJECTS_SEEN_MAX = 256, /* an object is counted again if it was forgotten */
+  PORT_BYTES = 170,
+  PORTS_MANY = 20000, /* in one task; fewer do not matter */
+  MAPPING_BYTES = 170,
+  MAPPINGS_FEW = 1000,  /* any program may have so many */
+  MESSAGES_MANY = 1000, /* waiting for one task; nobody can tell how long they are */
+  THREADS_MANY = 5000,
 };
 
 vm_size_t
@@ -99,8 +105,9 @@ usage_kept_bytes (mach_port_t task)
   return pages * vm_page_size;
 }
 
-vm_size_t
-usage_mappings (mach_port_t task)
+/* Returns USAGE_COUNTLESS for more mappings than Linux allows.  */
+static vm_size_t
+count_mappings (mach_port_t task)
 {
   vm_address_t at = 0;
   vm_size_t size;
@@ -175,6 +182,20 @@ usage_messages (mach_port_t task, vm_size_t *ports)
   vm_deallocate (mach_task_self (), (vm_address_t)names, count * sizeof *names);
   vm_deallocate (mach_task_self (), (vm_address_t)types, type_count * sizeof *types);
   return messages;
+}
+
+vm_size_t
+usage_kernel_bytes (mach_port_t task)
+{
+  vm_size_t ports, messages = usage_messages (task, &ports);
+
+  if (messages >= MESSAGES_MANY || ports == USAGE_COUNTLESS || usage_threads (task) >= THREADS_MANY)
+    return USAGE_COUNTLESS;
+  vm_size_t mappings = count_mappings (task);
+  if (mappings == USAGE_COUNTLESS)
+    return USAGE_COUNTLESS;
+  return (ports < PORTS_MANY ? 0 : ports * PORT_BYTES)
+         + (mappings < MAPPINGS_FEW ? 0 : mappings * MAPPING_BYTES);
 }
 
 int64_t

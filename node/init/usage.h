@@ -29,10 +29,6 @@ vm_size_t usage_possible_bytes (mach_port_t task);
    for each task.  The call is slow, and waits while TASK's map is locked.  */
 vm_size_t usage_kept_bytes (mach_port_t task);
 
-/* Returns how many mappings TASK has, or USAGE_COUNTLESS if they are more than Linux allows.  Waits
-   while its map is locked.  */
-vm_size_t usage_mappings (mach_port_t task);
-
 /* Returns how many threads TASK has; 1 if the kernel does not tell.  */
 unsigned usage_threads (mach_port_t task);
 
@@ -42,6 +38,10 @@ bool usage_may_wait_for_page (mach_port_t task);
 /* Returns how many messages wait for TASK.  Stores in *PORTS how many port rights it has, or
    USAGE_COUNTLESS if the kernel cannot list them.  */
 vm_size_t usage_messages (mach_port_t task, vm_size_t *ports);
+
+/* Returns about how much of the kernel's memory TASK uses, if it is much.  USAGE_COUNTLESS: it has
+   too many ports, messages, threads or mappings to tell.  Waits while its map is locked.  */
+vm_size_t usage_kernel_bytes (mach_port_t task);
 
 /* Returns for how many microseconds the kernel has worked for the threads of TASK.  */
 int64_t usage_kernel_us (mach_port_t task);
