@@ -3,6 +3,7 @@
 #define _GNU_SOURCE
 #include "files.h"
 #include "prototypes.h"
+#include "queues.h"
 #include <stdckdint.h>
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -39,7 +40,7 @@ sys_fallocate (int fd, int mode, long offset, long length)
     return -EBADF;
   if (S_ISFIFO (status.st_mode))
     return -ESPIPE;
-  if (!S_ISREG (status.st_mode))
+  if (!S_ISREG (status.st_mode) || fd_is_queue (fd))
     return -ENODEV;
   if (ckd_add (&end, offset, length))
     return -EFBIG;

@@ -13,6 +13,7 @@
 #include "mach/mapping.h"
 #include "map_copy.h"
 #include "prototypes.h"
+#include "queues.h"
 #include "regions.h"
 #include "remap.h"
 #include "resources.h"
@@ -226,6 +227,8 @@ sys_mmap (void *hint, size_t length, int prot, int flags, int fd, long offset)
   regions_note_change ();
   if (flags & MAP_ANONYMOUS)
     return map_anonymous (address, size, prot, flags);
+  if (fd_is_queue (fd))
+    return -ENODEV;
   long result = map_object (address, size, prot, flags, fd, offset);
   bool unsupported = result == -ENODEV || result == -EOPNOTSUPP || result == -ENOSYS;
   if (unsupported && is_zero_device (fd))

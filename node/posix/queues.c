@@ -490,6 +490,17 @@ queue_of (int fd, struct open_port **open_port)
   return NULL;
 }
 
+bool
+fd_is_queue (int fd)
+{
+  struct open_port *open_port;
+
+  if (!queue_of (fd, &open_port))
+    return false;
+  open_port_put (open_port);
+  return true;
+}
+
 long
 sys_mq_timedsend (int fd, const char *data, size_t size, unsigned priority,
                   const struct timespec *until)
@@ -528,7 +539,7 @@ sys_mq_getsetattr (int fd, const struct mq_attr *new, struct mq_attr *old)
 
   if (!queue)
     return -EBADF;
-  const bool never_waits = new && new->mq_flags & O_NONBLOCK; /* OLD may be the same */
+  const int wanted = new ? new->mq_flags : 0; /* OLD may be the same */
   long result = old ? nonblocking_flag (open_port) : 0;
   if (old && result >= 0)
     {
@@ -540,9 +551,7 @@ sys_mq_getsetattr (int fd, const struct mq_attr *new, struct mq_attr *old)
       common_unlock (&queue->file->lock);
     }
   if (new && result >= 0)
-    result
-        = posix_error (PERSISTENT ((never_waits ? io_set_some_openmodes : io_clear_some_openmodes) (
-            open_port->port, HURD_O_NONBLOCK)));
+    result = sys_fcntl (fd, F_SETFL, wanted & O_NONBLOCK);
   open_port_put (open_port);
   return result < 0 ? result : 0;
 }

@@ -11,6 +11,9 @@ struct queue;
 /* Gives back one of the queue's users.  The last one frees it.  */
 void queue_leave (struct queue *queue);
 
+/* Tells whether FD is a message queue's.  The calls for files must not change its file.  */
+bool fd_is_queue (int fd);
+
 /* Returns O_RDONLY, O_WRONLY or O_RDWR, as mq_open was asked.  */
 int queue_access (const struct queue *queue);
 

@@ -552,7 +552,12 @@ test_flags (void)
   end = soon (TICK_MS);
   check (mq_timedreceive (queue, text, sizeof text, NULL, &end) < 0 && errno == ETIMEDOUT,
          "F_SETFL changes them", "errno %d", errno);
-  check (write (queue, "text", 4) < 0 && ftruncate (queue, 0) < 0,
+  mq_close (queue);
+  queue = mq_open (other_name, O_CREAT | O_RDWR, 0600, &size);
+  mq_unlink (other_name);
+  check (queue >= 0 && write (queue, "text", 4) < 0 && ftruncate (queue, 0) < 0
+             && fallocate (queue, 0, 0, 1 << 20) < 0
+             && mmap (NULL, 1, PROT_WRITE, MAP_SHARED, queue, 0) == MAP_FAILED,
          "the calls for files cannot damage a queue", "they can");
   mq_close (queue);
 }
