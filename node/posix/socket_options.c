@@ -30,7 +30,9 @@ enum { OPTION_PAIRS = sizeof option_pairs / sizeof *option_pairs };
 
 enum { HURD_IP_TOS = 3, HURD_IP_TTL = 4 };
 
-/* This process has used SO_SNDTIMEO.  The writes of other programs do not read the clock.  */
+enum { EARLY_PART = 16 }; /* a server's clock can end a wait so much before ours */
+
+/* This process has met SO_SNDTIMEO.  Until then, its writes do not read the clock.  */
 static bool knows_send_limit;
 
 /* The Hurd has BSD's numbers for the first options of IPPROTO_IP.  Later ones keep Linux's.  */
@@ -223,8 +225,7 @@ socket_send_is_late (mach_port_t port, struct send_time *time)
   if (time->limit_ns <= 0)
     return false;
   knows_send_limit = true;
-  if (time->begun_ns == 0)
-    time->begun_ns = posix_monotonic_ns ();
-  /* The server counts in ticks, so its wait can end a little early.  */
-  return posix_monotonic_ns () - time->begun_ns >= time->limit_ns - POSIX_TICK_NS;
+  const long begun_ns = time->begun_ns;
+  time->begun_ns = posix_monotonic_ns ();
+  return begun_ns != 0 && time->begun_ns - begun_ns >= time->limit_ns - time->limit_ns / EARLY_PART;
 }

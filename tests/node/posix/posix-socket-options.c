@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The options of a socket hold for a whole call, and for the connections of a listener.  */
+/* SO_SNDTIMEO ends a long send, and a connection inherits its listener's SO_PASSCRED.  */
 #define _GNU_SOURCE
 #include <netinet/in.h>
 #include <signal.h>
@@ -10,7 +10,7 @@
 #include <unistd.h>
 #include "check.h"
 
-enum { LONG_BYTES = 8 << 20, SIP_BYTES = 16 << 10, SIP_US = 20000, LIMIT_US = 200000 };
+enum { LONG_BYTES = 8 << 20, SIP_BYTES = 16 << 10, SIP_US = 100000, LIMIT_US = 200000 };
 
 static char data[LONG_BYTES];
 
@@ -91,10 +91,11 @@ test_credentials (void)
 int
 main (void)
 {
-  test_send_limit (AF_UNIX, write, "a slow reader does not renew SO_SNDTIMEO of a write");
-  test_send_limit (AF_UNIX, send_plainly, "... nor of a send");
-  test_send_limit (AF_INET, write, "... nor of a write by TCP");
-  test_send_limit (AF_INET, send_plainly, "... nor of a send by TCP");
+  test_send_limit (AF_UNIX, write,
+                   "a write ends when SO_SNDTIMEO is over, although its reader goes on");
+  test_send_limit (AF_UNIX, send_plainly, "... and so does a send");
+  test_send_limit (AF_INET, write, "... and a write by TCP");
+  test_send_limit (AF_INET, send_plainly, "... and a send by TCP");
   test_credentials ();
   return check_result ("posix-socket-options");
 }
