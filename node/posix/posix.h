@@ -195,7 +195,8 @@ posix_is_time (const struct timespec *time)
 long posix_timespec_ns (const struct timespec *time);
 /* Waits until posix_monotonic_ns() is at least UNTIL_NS.  Returns 0 or -EINTR.  */
 long posix_sleep_until (long until_ns);
-enum { SWITCH_NONE = 0, SWITCH_WAIT = 2 }; /* make thread_switch yield, or sleep */
+enum { SWITCH_NONE = 0 }; /* makes thread_switch only yield */
+enum { SWITCH_WAIT = 2 }; /* makes thread_switch sleep */
 
 /* ---- usage.c */
 /* Returns a clock of processor time in nanoseconds.  CLOCK is CLOCK_PROCESS_CPUTIME_ID,

@@ -7,6 +7,7 @@
 #include <semaphore.h>
 #include <signal.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
@@ -20,7 +21,7 @@ enum {
   EXCHANGES = 1000,
   CHILDREN = 600,
   SLEEPERS = 1500,
-  LOOKS_PER_S_MAX = 600, /* of all sleepers together */
+  LOOKS_PER_S_MAX = 900, /* 500 on average, but the sleepers wake in bursts */
   STACK_BYTES = 32768,
   QUIET_US = 300000,
   FACTOR_MAX = 4, /* of the control's time */
@@ -251,7 +252,7 @@ count_looks (void *(*await) (void *), int sharing)
   const time_t begun = time (NULL);
   looks = 0;
   sleep (6);
-  return looks / (time (NULL) - begun);
+  return MIN (looks / (time (NULL) - begun), SLEEPERS);
 }
 
 static void
