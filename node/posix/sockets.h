@@ -47,7 +47,8 @@ struct send_time
 };
 /* Returns the record for a send that begins now.  */
 struct send_time socket_send_begins (void);
-/* Tells whether the latest part has used up its time.  If not, the next part begins.  PORT may be any file.  */
+/* Tells whether the latest part has used up its time.  If not, the next part begins.  PORT may be
+   any file.  */
 bool socket_send_is_late (mach_port_t port, struct send_time *time);
 
 /* ---- interfaces.c */
