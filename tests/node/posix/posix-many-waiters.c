@@ -21,7 +21,7 @@ enum {
   EXCHANGES = 1000,
   CHILDREN = 600,
   SLEEPERS = 1500,
-  LOOKS_PER_S_MAX = 900, /* 500 on average, but the sleepers wake in bursts */
+  LOOKS_PER_S_MAX = 500, /* of all sleepers together */
   STACK_BYTES = 32768,
   QUIET_US = 300000,
   FACTOR_MAX = 4, /* of the control's time */
@@ -211,7 +211,8 @@ test_sleepers (void)
          "threads in a long sleep use no processor time", "%d threads, %ld ms", sleepers, ms);
 }
 
-static _Atomic unsigned looks;
+static sem_t *watched;
+static volatile natural_t shortest_ms; /* of the timed waits for it; 0: there was none */
 
 typeof (gsync_wait) __real_gsync_wait, __wrap_gsync_wait;
 
@@ -219,7 +220,8 @@ kern_return_t
 __wrap_gsync_wait (task_t task, vm_address_t word, unsigned low, unsigned high, natural_t ms,
                    int flags)
 {
-  looks++;
+  if (word == (vm_address_t)watched && ms > 0 && (shortest_ms == 0 || ms < shortest_ms))
+    shortest_ms = ms;
   return __real_gsync_wait (task, word, low, high, ms, flags);
 }
 
@@ -237,8 +239,8 @@ await_post (void *semaphore)
   return NULL;
 }
 
-/* Returns how often the threads of AWAIT wake in a second.  SHARING is for the semaphore's
-   mmap.  */
+/* Returns how often the threads of AWAIT wake in a second, by the time limits that they give the
+   kernel.  0: none has woken.  SHARING is for the semaphore's mmap.  */
 static int
 count_looks (void *(*await) (void *), int sharing)
 {
@@ -249,10 +251,9 @@ count_looks (void *(*await) (void *), int sharing)
   if (start_sleepers (await, semaphore) != SLEEPERS)
     return 0;
   sleep (3); /* the first threads have begun with short intervals */
-  const time_t begun = time (NULL);
-  looks = 0;
-  sleep (6);
-  return MIN (looks / (time (NULL) - begun), SLEEPERS);
+  watched = semaphore;
+  sleep (4);
+  return shortest_ms ? MIN (SLEEPERS * 1000 / shortest_ms, SLEEPERS) : 0;
 }
 
 static void
