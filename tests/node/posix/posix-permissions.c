@@ -154,11 +154,12 @@ test_syncs (void)
   ftruncate (fd, 1);
   check (sync_reaches (open_as (".", OWNER, OWNER), fd), "a user's sync fetches that user's pages",
          "it does not");
-  file_set_translator (below, 0, HURD_FS_TRANS_SET, 0, NULL, 0, translator,
-                       MACH_MSG_TYPE_COPY_SEND);
+  int error = file_set_translator (below, 0, HURD_FS_TRANS_SET, 0, NULL, 0, translator,
+                                   MACH_MSG_TYPE_COPY_SEND);
   check (!sync_reaches (stranger, fd) && !sync_reaches (reader, fd), "... but not those of others",
          "it does");
-  check (!receive (translator, &request, 0), "... and it reaches no translator", "it does");
+  check (error == 0 && !receive (translator, &request, 0), "... and it reaches no translator",
+         "error %x", error);
   mach_port_destroy (mach_task_self (), translator);
   check (file_sync (getdport (openat (stranger, "own", O_PATH)), TRUE, FALSE) == HURD_EBADF,
          "a stranger cannot sync a file by its name alone", "it can");
