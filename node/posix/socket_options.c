@@ -6,6 +6,7 @@
 #include "prototypes.h"
 #include <string.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <netinet/udp.h>
 #include <sys/time.h>
 #include <hurd/socket.h>
@@ -169,12 +170,13 @@ sys_getsockopt (int fd, int level, int option, void *value, socklen_t *size)
   return posix_guarded_copy (value, own, *size) == 0 ? 0 : -EFAULT;
 }
 
-int
-socket_get_option (mach_port_t socket, int option, void *value, size_t *size)
+/* Like socket_get_option, for the Hurd's LEVEL.  */
+static int
+get_option (mach_port_t socket, int level, int option, void *value, size_t *size)
 {
   data_t data = value;
   mach_msg_type_number_t got = *size;
-  int error = socket_getopt (socket, HURD_SOL_SOCKET, option, &data, &got);
+  int error = socket_getopt (socket, level, option, &data, &got);
 
   if (error)
     return error;
@@ -184,18 +186,33 @@ socket_get_option (mach_port_t socket, int option, void *value, size_t *size)
   return 0;
 }
 
+int
+socket_get_option (mach_port_t socket, int option, void *value, size_t *size)
+{
+  return get_option (socket, HURD_SOL_SOCKET, option, value, size);
+}
+
+/* Like get_option, but fails if the answer is late, because handlers wait meanwhile.  */
+static int
+get_soon (mach_port_t port, int level, int option, void *value, size_t size)
+{
+  struct posix_thread *self = posix_self ();
+  const unsigned before_ms = self->request_limit_ms;
+
+  self->request_limit_ms = posix_grace_ms (self);
+  int error = get_option (port, level, option, value, &size);
+  self->request_limit_ms = before_ms;
+  return error;
+}
+
 /* Returns the limit OPTION of PORT: HURD_SO_RCVTIMEO or HURD_SO_SNDTIMEO.  0: there is none, or the
    answer is late.  */
 static long
 limit_ns (mach_port_t port, int option)
 {
-  struct posix_thread *self = posix_self ();
-  const unsigned before_ms = self->request_limit_ms;
   struct timeval limit = {};
 
-  self->request_limit_ms = posix_grace_ms (self); /* handlers wait meanwhile */
-  socket_get_option (port, option, &limit, &(size_t){ sizeof limit });
-  self->request_limit_ms = before_ms;
+  get_soon (port, HURD_SOL_SOCKET, option, &limit, sizeof limit);
   return posix_timespec_ns (&(struct timespec){ limit.tv_sec, limit.tv_usec * 1000 });
 }
 
@@ -214,18 +231,24 @@ socket_has_time_limit (int fd, int option)
 struct send_time
 socket_send_begins (void)
 {
-  return (struct send_time){ knows_send_limit ? posix_monotonic_ns () : 0, -1 };
+  return (struct send_time){ .begun_ns = knows_send_limit ? posix_monotonic_ns () : 0,
+                             .limit_ns = -1 };
 }
 
 bool
 socket_send_is_late (mach_port_t port, struct send_time *time)
 {
   if (time->limit_ns < 0)
-    time->limit_ns = limit_ns (port, HURD_SO_SNDTIMEO);
+    {
+      time->limit_ns = limit_ns (port, HURD_SO_SNDTIMEO);
+      time->is_tcp = time->limit_ns > 0
+                     && get_soon (port, IPPROTO_TCP, TCP_NODELAY, &(int){}, sizeof (int)) == 0;
+    }
   if (time->limit_ns <= 0)
     return false;
   knows_send_limit = true;
-  const long begun_ns = time->begun_ns;
-  time->begun_ns = posix_monotonic_ns ();
-  return begun_ns != 0 && time->begun_ns - begun_ns >= time->limit_ns - time->limit_ns / EARLY_PART;
+  const long begun_ns = time->begun_ns, now_ns = posix_monotonic_ns ();
+  if (!time->is_tcp || begun_ns == 0)
+    time->begun_ns = now_ns;
+  return begun_ns != 0 && now_ns - begun_ns >= time->limit_ns - time->limit_ns / EARLY_PART;
 }

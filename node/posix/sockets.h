@@ -39,15 +39,17 @@ int socket_get_option (mach_port_t socket, int option, void *value, size_t *size
 bool socket_has_time_limit (int fd, int option);
 
 /* A server takes a long send in parts, and gives each part the time of SO_SNDTIMEO.  Its short
-   count does not tell whether that time is over.  So the sender looks at the clock, too.  */
+   count does not tell whether that time is over.  So the sender looks at the clock, too.
+   As on Linux, the time is for each part on a local socket, and for the whole call with TCP.  */
 struct send_time
 {
-  long begun_ns; /* of the current part; monotonic; 0: the clock was not read */
+  long begun_ns; /* of the part or the call; monotonic; 0: the clock was not read */
   long limit_ns; /* 0: there is none; negative: the server was not asked */
+  bool is_tcp;
 };
 /* Returns the record for a send that begins now.  */
 struct send_time socket_send_begins (void);
-/* Tells whether the latest part has used up its time.  If not, the next part begins.  PORT may be
+/* Tells whether the send has used up its time.  If not, the next part begins.  PORT may be
    any file.  */
 bool socket_send_is_late (mach_port_t port, struct send_time *time);
 

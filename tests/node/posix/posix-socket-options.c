@@ -72,6 +72,16 @@ test_send_limit (int domain, typeof (write) *put, const char *name)
          "%zd bytes, and %zd to a quick reader", slow, quick);
 }
 
+/* Each part is quick enough, but all together take five seconds or more.  */
+static void
+test_whole_send (void)
+{
+  ssize_t sent = count_sent (AF_INET, write, (struct timeval){ .tv_sec = 1 }, SIP_US / 10);
+
+  check (sent > 0 && sent < LONG_BYTES, "with TCP, the time is for the whole call", "%zd bytes",
+         sent);
+}
+
 static void
 test_credentials (void)
 {
@@ -96,6 +106,7 @@ main (void)
   test_send_limit (AF_UNIX, send_plainly, "... and so does a send");
   test_send_limit (AF_INET, write, "... and a write by TCP");
   test_send_limit (AF_INET, send_plainly, "... and a send by TCP");
+  test_whole_send ();
   test_credentials ();
   return check_result ("posix-socket-options");
 }
