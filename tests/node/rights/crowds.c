@@ -3,6 +3,7 @@
 #include "steps.h"
 
 #include "mach/proxies.h"
+#include "netmsg/hurd_numbers.h"
 
 #include <fcntl.h>
 #include <hurd.h>
@@ -100,6 +101,24 @@ netmsg_keeps_no_right_of_a_refused_crowd (void)
   return lost && a_refused_crowd_loses_its_right (box, CROWD_TAKEN + 1);
 }
 
+/* netmsg passes a sound io_stat on to the file below its node.  */
+static bool
+netmsg_passes_on_no_stat_with_memory (void)
+{
+  mach_port_t netmsg = file_name_lookup ("/servers/netmsg", O_RDONLY, 0);
+  int32_t code;
+
+  message_begin (&message, IO_STAT);
+  CHECK (message_call (&message, netmsg, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (message_next_int (&message, &code) && code == KERN_SUCCESS);
+  message_begin (&message, IO_STAT);
+  message_add_memory (&message, &code, sizeof code, false);
+  CHECK (message_call (&message, netmsg, WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (message_next_int (&message, &code) && code == MIG_BAD_ID);
+  drop (netmsg);
+  return true;
+}
+
 static bool
 only_few_proxies_leave_their_set_at_once (void)
 {
@@ -192,6 +211,7 @@ const struct test crowd_tests[] = {
   TEST (a_right_is_there_too_often_in_a_message),
   TEST_OF_NODES (a_right_is_there_too_often_at_netmsg_itself),
   TEST_OF_NODES (netmsg_keeps_no_right_of_a_refused_crowd),
+  TEST_OF_NODES (netmsg_passes_on_no_stat_with_memory),
   TEST_OF_NODES (only_few_proxies_leave_their_set_at_once),
   TEST_OF_NODES (many_ports_move_and_die_together),
   TEST_OF_LARGE_NODES (very_many_proxies_end_at_once),
