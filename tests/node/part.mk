@@ -20,7 +20,7 @@ $(B)/node/root/tests/posix-moments: private node_test_flags := -Wl,--wrap=mach_p
 $(B)/node/root/tests/posix-side-effects $(B)/node/root/tests/posix-slow-start: private node_test_flags := -Wl,--wrap=thread_resume
 $(B)/node/root/tests/posix-pending: private node_test_flags := -Wl,--wrap=task_get_special_port
 $(B)/node/root/tests/posix-far-starts: private node_test_flags := -Wl,--wrap=mach_msg_trap
-$(B)/node/root/tests/posix-many-waiters: private node_test_flags := -Wl,--wrap=gsync_wait
+$(B)/node/root/tests/posix-many-waiters: private node_test_flags := -Wl,--wrap=gsync_wait,--wrap=mach_msg
 $(B)/node/root/tests/posix-signal-between: private node_test_flags := -Wl,--wrap=mach_msg_trap
 $(B)/node/root/tests/posix-pieces: private node_test_flags := -Wl,--wrap=io_write,--wrap=io_get_conch,--wrap=socket_recv
 $(B)/node/root/tests/posix-replies: private node_test_flags := $(B)/node/posix/name_port.o

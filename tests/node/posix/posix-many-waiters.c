@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Thousands of waiters do not stop the machine.  The checks of servers compare the
    processor time with that of a control, so a slow machine does not matter.  */
+#include <hurd.h>
 #include <mach/gnumach.h>
 #include <poll.h>
 #include <pthread.h>
@@ -113,6 +114,46 @@ test_pollers (void)
   pthread_create (&thread, NULL, await_timer, NULL);
   check_cost ("many polls of the same sockets, and a timer, do not slow a pipe",
               measure_pollers (POLLERS), one_ms);
+}
+
+static mach_port_t full_port;
+static unsigned tries; /* to send to it */
+
+typeof (mach_msg) __real_mach_msg, __wrap_mach_msg;
+
+mach_msg_return_t
+__wrap_mach_msg (mach_msg_header_t *message, mach_msg_option_t options, mach_msg_size_t size,
+                 mach_msg_size_t room, mach_port_t from, mach_msg_timeout_t ms, mach_port_t notify)
+{
+  tries += options & MACH_SEND_MSG && message->msgh_remote_port == full_port;
+  return __real_mach_msg (message, options, size, room, from, ms, notify);
+}
+
+/* poll's pause doubles from 10 ms on, so each of its two rounds tries some ten times.  A fixed
+   pause of 10 ms gives a hundred tries.  */
+static void
+test_full_ports (void)
+{
+  enum { PORTS = 50, POLL_MS = 2000, TRIES_MAX = 30 };
+  struct pollfd fds[PORTS];
+  mach_port_t ports[PORTS];
+
+  for (int i = 0; i < PORTS; i++)
+    {
+      ports[i] = full_port = mach_reply_port ();
+      mach_port_insert_right (mach_task_self (), full_port, full_port, MACH_MSG_TYPE_MAKE_SEND);
+      mach_port_set_qlimit (mach_task_self (), full_port, 0);
+      fds[i] = (struct pollfd){ openport (full_port, 0), POLLIN };
+    }
+  tries = 0;
+  const int ready = poll (fds, PORTS, POLL_MS);
+  check (ready == 0 && tries > 1 && tries <= TRIES_MAX, "poll tries full ports less and less often",
+         "%d are ready, %u tries", ready, tries);
+  for (int i = 0; i < PORTS; i++)
+    {
+      mach_port_mod_refs (mach_task_self (), ports[i], MACH_PORT_RIGHT_RECEIVE, -1);
+      close (fds[i].fd);
+    }
 }
 
 static void *
@@ -275,6 +316,7 @@ main (void)
   test_looks (await_hour, MAP_PRIVATE, "many threads that wait for a time of day wake seldom");
   test_looks (await_post, MAP_SHARED, "... and so do those that wait in shared memory");
   test_ends ();
+  test_full_ports ();
   test_pollers ();
   test_sleepers ();
   return check_result ("posix-many-waiters");
