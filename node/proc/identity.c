@@ -292,7 +292,9 @@ S_proc_reassign (mach_port_t port, mach_port_t task)
         lingering_add (old_task, process->program, 0);
       mach_port_deallocate (mach_task_self (), old_task);
     }
+  const uint64_t old_program = process->program;
   process->program = 0;
+  owners_note_end (old_program);
   if (!alive)
     process_died (process); /* this may free PROCESS */
   return 0;

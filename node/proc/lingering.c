@@ -21,6 +21,7 @@ forget (struct lingering **link)
   *link = gone->next;
   proc_server.lingering_count--;
   mach_port_deallocate (mach_task_self (), gone->task);
+  owners_note_end (gone->program);
   free (gone);
 }
 

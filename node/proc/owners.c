@@ -4,24 +4,38 @@
 #include "process.h"
 #include "process_identity_server.h"
 
-enum { OWNERS_MAX = 1024, DEAD_LOOKS_MAX = 64 };
+enum { OWNERS_MAX = 1024 };
 
 static struct owner
 {
   int thread; /* 0 if the entry is free */
   uint64_t program;
+  uint64_t death; /* 0 while the program may run; a later death has a higher number */
 } owners[OWNERS_MAX];
 
 /* A pid would not tell: it outlasts an exec, and is used again.  */
 static bool
-is_dead (const struct owner *owner)
+has_ended (uint64_t program)
 {
-  if (lingering_has_program (owner->program))
+  if (lingering_has_program (program))
     return false;
   for (const struct process *each = proc_server.processes; each; each = each->next)
-    if (each->program == owner->program)
+    if (each->program == program)
       return each->life == LIFE_ZOMBIE;
   return true;
+}
+
+void
+owners_note_end (uint64_t program)
+{
+  static uint64_t last_death;
+
+  if (program == 0 || !has_ended (program))
+    return;
+  last_death++;
+  for (struct owner *each = owners; each < owners + OWNERS_MAX; each++)
+    if (each->program == program && each->death == 0)
+      each->death = last_death;
 }
 
 static struct owner *
@@ -33,16 +47,16 @@ find (int thread)
   return NULL;
 }
 
-/* Takes turns, so that a recent death is remembered for long.  */
+/* Returns the entry that has been dead for the longest time, or null.  */
 static struct owner *
 find_dead (void)
 {
-  static unsigned turn;
+  struct owner *found = NULL;
 
-  for (int i = 0; i < DEAD_LOOKS_MAX; i++)
-    if (is_dead (&owners[++turn % OWNERS_MAX]))
-      return &owners[turn % OWNERS_MAX];
-  return NULL;
+  for (struct owner *each = owners; each < owners + OWNERS_MAX; each++)
+    if (each->death != 0 && (!found || each->death < found->death))
+      found = each;
+  return found;
 }
 
 kern_return_t
@@ -59,6 +73,8 @@ S_proc_add_owner (mach_port_t port, int thread)
   if (!process->program)
     process->program = ++last_program;
   *owner = (struct owner){ .thread = thread, .program = process->program };
+  if (process->life == LIFE_ZOMBIE) /* its task ran on elsewhere */
+    owners_note_end (process->program);
   return 0;
 }
 
@@ -78,6 +94,6 @@ S_proc_owner_died (mach_port_t port, int thread, int *died)
   struct process *process = process_of_port (port);
   struct owner *owner = thread ? find (thread) : NULL;
 
-  *died = process && owner && is_dead (owner);
+  *died = process && owner && owner->death != 0;
   return 0;
 }

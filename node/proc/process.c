@@ -303,6 +303,7 @@ release (struct process *process)
   process_drop_identity (process);
   wait_message_port (process);
   wait_cancel (process, HURD_ESRCH);
+  owners_note_end (process->program);
 }
 
 void

@@ -234,6 +234,11 @@ void lingering_task_died (mach_port_t task);
 /* Tells whether a task of PROGRAM, which is not 0, lingers.  */
 bool lingering_has_program (uint64_t program);
 
+/* ---- owners.c */
+/* Notes that a process or a lingering task has lost PROGRAM, which may be 0.  The program's threads
+   count as dead if none has it any more.  */
+void owners_note_end (uint64_t program);
+
 /* ---- life.c */
 /* Ends the process of PORT, as if by SIGNAL.  The kernel has sent PORT a fault of TASK's signal
    thread.  A task from before an exec ends alone: it can fault when it loses its memory.  The right

@@ -414,6 +414,11 @@ lingering_task_died (mach_port_t task)
 }
 
 void
+owners_note_end (uint64_t program)
+{
+}
+
+void
 usage_note (struct process *process)
 {
 }

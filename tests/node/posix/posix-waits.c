@@ -2,6 +2,8 @@
 /* A wait ends for the right reason, and leaves the right signals pending.  */
 #define _GNU_SOURCE
 #include <errno.h>
+#include <hurd.h>
+#include <hurd/process_identity.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
@@ -97,6 +99,53 @@ test_dead_owner (void)
   wait (NULL);
   int error = pthread_mutex_timedlock (mutex, &(struct timespec){});
   check (error == EOWNERDEAD, "a lock without time to wait finds a dead owner", "%d", error);
+}
+
+/* Starts a child that lists COUNT owners of mutexes, with ids from FIRST on that no thread has.
+   Adds the refusals to *REFUSED.  */
+static pid_t
+fork_owners (int first, int count, int *refused)
+{
+  pid_t child = fork ();
+  int errors = 0;
+
+  if (child == 0)
+    {
+      for (int i = 0; i < count; i++)
+        errors += proc_add_owner (getproc (), first + i) != 0;
+      write (ends[1], &errors, sizeof errors);
+      pause ();
+    }
+  read (ends[0], &errors, sizeof errors);
+  *refused += errors;
+  return child;
+}
+
+static void
+end_child (pid_t child)
+{
+  kill (child, SIGKILL);
+  waitpid (child, NULL, 0);
+}
+
+/* The process server has 1,024 places for owners.  */
+static void
+test_many_owners (void)
+{
+  enum { OLD = 200, CROWD = 700, CROWDS = 3 };
+  int refused = 0, known = 0, next = 1 + OLD, died;
+
+  pipe (ends);
+  const pid_t old = fork_owners (1, OLD, &refused);
+  for (int i = 0; i < CROWDS; i++, next += CROWD)
+    end_child (fork_owners (next, CROWD, &refused));
+  check (refused == 0, "dead owners of mutexes make room beside many living ones", "%d refusals",
+         refused);
+  end_child (old);
+  end_child (fork_owners (next, CROWD, &refused));
+  for (int i = 1; i <= OLD; i++)
+    known += proc_owner_died (getproc (), i, &died) == 0 && died;
+  check (known == OLD, "the oldest deaths are forgotten first", "%d new ones are known", known);
 }
 
 enum { SHARED_BYTES = 65536, WAKE_LIMIT_S = 10 };
@@ -319,6 +368,7 @@ main (void)
   test_temporary_mask ();
   test_disabled_cancellation ();
   test_dead_owner ();
+  test_many_owners ();
   test_fork_with_mutex ();
   test_lost_mutex ();
   test_stopped_waiter ();
