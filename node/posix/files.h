@@ -56,7 +56,7 @@ struct open_port
   bool is_directory;       /* it has O_DIRECTORY, or getdents has read from it */
   bool lists_descriptors;  /* it is /dev/fd */
   bool was_read;           /* so it is open for reading, and is no directory */
-  bool may_be_gathered;    /* netmsg may have gathered a write since this process's last fsync */
+  bool may_lose_writes;    /* netmsg or a mapping may have kept some since the last fsync here */
   uint8_t first_writes;    /* counted up to HURD_WRITES_UNGATHERED */
   bool refuses_claims;     /* its server does not serve HURD_SEEK_CLAIM for it */
   bool is_stream;          /* it is known to have no position */
@@ -162,6 +162,8 @@ void fd_end_closed_locks (const mach_port_t *ports, unsigned count);
 /* ---- sync.c */
 /* Notes a successful write to OPEN_PORT, for sync_gathered_writes.  */
 void sync_note_write (struct open_port *open_port);
+/* Notes that FD's file is mapped for writing.  So its close tells if the file's server is lost.  */
+void sync_note_mapping (int fd);
 /* Waits for the writes to the file of CLOSED that netmsg has gathered.  Returns 0, their error as
    -errno, or -EIO if the file's server is lost.  The caller has a reference, and gives it back
    next.  A handler that jumps out of the wait does that in its place.  */

@@ -167,6 +167,8 @@ map_object (unsigned long address, size_t size, int prot, int flags, int fd, lon
                : error == KERN_NO_SPACE || error == KERN_RESOURCE_SHORTAGE ? -ENOMEM
                : error                                                     ? posix_error (error)
                                                                            : (long)address;
+      if (!error && to_write && !(flags & MAP_OF_LIBRARY))
+        sync_note_mapping (fd);
       if (!error && flags & MAP_SHARED)
         file = MACH_PORT_NULL;
       else if (!error)

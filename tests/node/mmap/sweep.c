@@ -4,7 +4,8 @@
    Prints how many marks were wrong, and how much of the mapping is in memory before and after
    msync.  With `leave` it ends without msync.  With `stay` it reads all pages before it writes, and
    keeps the mapping until it is killed.  With `watch` it then reads its last page again and again,
-   until that gives SIGBUS.  */
+   until that gives SIGBUS.  With `close` it waits for the end of its input, and fails if the close
+   of FILE does.  */
 #include <mach.h>
 #include <string.h>
 #include "map.h"
@@ -32,7 +33,7 @@ main (int argc, char **argv)
 {
   if (argc != 4 && argc != 5)
     {
-      fputs ("usage: sweep FILE MIB ROUND [leave|stay|watch]\n", stderr);
+      fputs ("usage: sweep FILE MIB ROUND [leave|stay|watch|close]\n", stderr);
       return 2;
     }
   long bytes = atol (argv[2]) << 20, round = atol (argv[3]), wrong = 0;
@@ -54,6 +55,8 @@ main (int argc, char **argv)
     (void)*(volatile char *)(mapped + bytes - 1);
   if (stays)
     pause ();
+  if (argc == 5 && strcmp (argv[4], "close") == 0)
+    return getchar () != EOF || close (fd) != 0;
   if (argc == 4 && msync (mapped, bytes, MS_SYNC) != 0)
     return 1;
   printf ("synced, MiB %ld\n", resident_mib ());
