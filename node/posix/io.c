@@ -125,6 +125,10 @@ bytes_left (mach_port_t port)
              : 0;
 }
 
+/* A claim can fail, although the bytes are there a moment later: the file has grown, or the
+   position has moved back.  If that happens so often, the server contradicts itself.  */
+enum { CLAIM_SURPRISES_MAX = 16 };
+
 /* Reads SIZE bytes, which need several requests, at the position.  Others may share the position.
    So this claims the bytes first: it moves the position behind them, in one step.  */
 static long
@@ -132,6 +136,7 @@ read_claimed (struct open_port *open_port, const struct iovec *parts, int count,
 {
   mach_port_t port = open_port->port;
   loff_t end = 0;
+  unsigned surprises = 0;
   long got;
   int error;
 
@@ -141,9 +146,10 @@ read_claimed (struct open_port *open_port, const struct iovec *parts, int count,
 
       if (left <= TRANSFER_MAX_BYTES)
         return read_once (port, parts, count, 0, size, AT_FILE_POSITION);
-      if (left >= size) /* the server contradicts itself, or the position has moved back */
+      if (left < size)
+        size = left;
+      else if (++surprises == CLAIM_SURPRISES_MAX)
         return read_parts (port, parts, count, size, AT_FILE_POSITION);
-      size = left;
     }
   if (error == HURD_EINTR || error == MACH_SEND_INTERRUPTED)
     return posix_error (error);

@@ -22,7 +22,8 @@ $(B)/node/root/tests/posix-pending: private node_test_flags := -Wl,--wrap=task_g
 $(B)/node/root/tests/posix-far-starts: private node_test_flags := -Wl,--wrap=mach_msg_trap
 $(B)/node/root/tests/posix-many-waiters: private node_test_flags := -Wl,--wrap=gsync_wait,--wrap=mach_msg
 $(B)/node/root/tests/posix-signal-between: private node_test_flags := -Wl,--wrap=mach_msg_trap
-$(B)/node/root/tests/posix-pieces: private node_test_flags := -Wl,--wrap=io_write,--wrap=io_get_conch,--wrap=socket_recv
+$(B)/node/root/tests/posix-pieces: private node_test_flags := -Wl,--wrap=io_write,--wrap=io_get_conch,--wrap=socket_recv \
+	-Wl,--wrap=io_read,--wrap=io_seek
 $(B)/node/root/tests/posix-replies: private node_test_flags := $(B)/node/posix/name_port.o
 
 node_root_files += $(node_tests)

@@ -22,7 +22,7 @@ enum { MESSAGE_BYTES = 1 << 20, LONG_BYTES = 3 * MESSAGE_BYTES, MOMENT_US = 2000
 
 static char data[LONG_BYTES];
 static const struct iovec record[2] = { { "head", 4 }, { data, LONG_BYTES } };
-static void (*between) (void); /* runs once, after the next request that moves data */
+static void (*between) (void); /* runs once, after the next transfer or failed claim */
 static bool refuses_conch;     /* as the servers of a GNU/Hurd do */
 static int file, filler;
 static pthread_t seeker;
@@ -30,6 +30,8 @@ static unsigned writes;      /* calls of io_write */
 static unsigned first_bytes; /* that socket_recv brought before the action */
 
 typeof (io_write) __real_io_write, __wrap_io_write;
+typeof (io_read) __real_io_read, __wrap_io_read;
+typeof (io_seek) __real_io_seek, __wrap_io_seek;
 typeof (io_get_conch) __real_io_get_conch, __wrap_io_get_conch;
 typeof (socket_recv) __real_socket_recv, __wrap_socket_recv;
 
@@ -49,6 +51,20 @@ __wrap_io_write (io_t port, const char *from, unsigned bytes, loff_t offset, vm_
 {
   writes++;
   return act_after (__real_io_write (port, from, bytes, offset, amount));
+}
+
+int
+__wrap_io_read (io_t port, data_t *to, unsigned *bytes, loff_t offset, vm_size_t amount)
+{
+  return act_after (__real_io_read (port, to, bytes, offset, amount));
+}
+
+int
+__wrap_io_seek (io_t port, loff_t offset, int whence, loff_t *position)
+{
+  int error = __real_io_seek (port, offset, whence, position);
+
+  return whence == HURD_SEEK_CLAIM && error ? act_after (error) : error;
 }
 
 int
@@ -150,6 +166,33 @@ test_shared_position (void)
   close (file);
 }
 
+static off_t seen_position;
+
+static void
+look_at_position (void)
+{
+  seen_position = lseek (file, 0, SEEK_CUR);
+}
+
+static void
+grow_file (void)
+{
+  ftruncate (file, LONG_BYTES);
+  between = look_at_position;
+}
+
+static void
+test_growing_file (void)
+{
+  file = open ("/tmp", O_TMPFILE | O_RDWR, 0600);
+  between = grow_file;
+  ssize_t got = read (file, data, LONG_BYTES);
+  check (got == LONG_BYTES && seen_position == LONG_BYTES,
+         "a long read claims its bytes although the file grows just then",
+         "%zd bytes; others saw the position %ld", got, seen_position);
+  close (file);
+}
+
 /* The mark waits until the idle writer has lost the conch.  */
 static void
 test_stalled_write (void)
@@ -239,6 +282,7 @@ main (void)
   test_full_disk ();
   test_no_conch ();
   test_shared_position ();
+  test_growing_file ();
   test_stalled_write ();
   test_many_parts (false);
   test_many_parts (true);
