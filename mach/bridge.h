@@ -25,6 +25,7 @@ struct delivery;
 struct bridge_peer
 {
   struct job_owner calls, sends;
+  struct job_owner preparations; /* of messages to its ports */
   uint32_t asking_rights;  /* in its requests with many rights that wait for the driver's consent */
   uint32_t postponed;      /* such requests that wait until `asking_rights` has room */
   uint32_t machine;        /* its number for pagers (newcomer.h); 0 until it is needed */

@@ -260,6 +260,18 @@ touch_and_pass_on (struct job *job)
   free (touch);
 }
 
+/* The driver may wait for PROXY's peer.  So one silent peer must not get all preparers.  */
+static struct job_owner *
+preparations_for (struct bridge *bridge, const struct proxy *proxy)
+{
+  struct rights_key home;
+  struct bridge_peer *peer = rights_proxy_home (bridge->rights, proxy->number, &home)
+                                 ? bridge->driver.peer (bridge->driver.ctx, &home)
+                                 : NULL;
+
+  return peer != NULL ? &peer->preparations : NULL;
+}
+
 static void
 touch_elsewhere (struct bridge *bridge, struct proxy *proxy, const mach_msg_header_t *message,
                  bool prepare)
@@ -278,7 +290,11 @@ touch_elsewhere (struct bridge *bridge, struct proxy *proxy, const mach_msg_head
                                = { .message = touch->message, .is_preparer = !needs_pager } };
   memcpy (touch->message, message, message->msgh_size);
   proxies_suspend (&bridge->proxies, proxy, &touch->touching.proxy);
-  workers_submit (needs_pager ? bridge->touchers : bridge->preparers, &touch->job);
+  if (needs_pager)
+    workers_submit (bridge->touchers, &touch->job);
+  else
+    workers_submit_for (bridge->preparers, prepare ? preparations_for (bridge, proxy) : NULL,
+                        &touch->job);
 }
 
 /* --- the receive thread ---------------------------------------------------- */

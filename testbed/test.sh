@@ -22,7 +22,7 @@ long_tests+=' dirty-pages unread greedy-peers posix-shortage-crowds posix-shorta
 long_tests+=' posix-shortage-hidden posix-mass-close posix-many-waiters traced-tests demo-under-faults'
 long_tests+=' rpctrace-attach rpctrace-output rpctrace-races rpctrace-servers remote-exec on-limits'
 long_tests+=' rpctrace-remote rpctrace-netmsg relayed-mmap served-mount restart-same-key kill-in-copy'
-long_tests+=' three link-cut bad-config posix-shortage-disk-maps'
+long_tests+=' three link-cut bad-config posix-shortage-disk-maps piles'
 
 # These tests of the host only compute, and their clocks are simulated. They run at a low priority,
 # and so use the time in which the nodes wait.

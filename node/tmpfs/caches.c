@@ -134,6 +134,8 @@ break_number (uint64_t number)
       cache_carry_out (now);
       if (!promises_held (caches.promises, number))
         continue;
+      if (server_count_waits (&caches.changed) >= TMPFS_CACHE_WAITING_MAX)
+        return HURD_EUSERS;
       caches.breaks++;
       error_t error = server_may_go_on (server_wait_for (&caches.changed, TMPFS_CACHE_LOOK_MS));
       if (error)
