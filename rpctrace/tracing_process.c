@@ -19,7 +19,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FILES_MAX 256 /* more than this process ever has open */
+#define FILES_MAX 65536 /* descriptors, inherited ones included */
 
 struct tracing
 {

@@ -218,12 +218,18 @@ leaves() # SHELL COMMAND of the program's, SHELL COMMAND with its tracer $r
 goes_on='work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1 [12]$' # a child of the remaining program can be traced, too
 contains "when only the program's child is left, ^C ends the tracing, and rpctrace by that signal" \
 	"^status 130 $goes_on" "$(leaves 'exit 3' 'kill -INT $r')"
-contains "while the program runs, ^C does not end the tracing" \
-	"^traced yet status 4 $goes_on" "$(leaves 'mkfifo /tmp/fin; read _ </tmp/fin; exit 4' 'until [ -p /tmp/fin ]; do sleep 0.1; done
-		kill -INT $r; sleep 1; kill -0 $r && echo traced yet; echo >/tmp/fin; sleep 2; kill -QUIT $r')"
-contains "^C ends the tracing of a program that has left the job, and so would never get it" "^status 130 $goes_on" \
-	"$(on 1 40 ": >/tmp/work; rpctrace -o /tmp/o setsid $t/rpctrace-work until 3 >/tmp/work 2>&1 & r=\$!; await-text begun /tmp/work
-		kill -INT \$r; wait \$r; echo status \$?; kill \$($work_pid); $work_result; grep -c detached /tmp/o" 2>&1 | xargs)"
+contains "a SIGINT that only rpctrace gets ends the tracing" "^status 130 $goes_on" "$(leaves wait 'kill -INT $r')"
+# typed PROGRAM: rpctrace runs it on a terminal, which gets a ^C.  Prints rpctrace's status and the detachments.
+typed()
+{
+	on 1 40 "rm -f /tmp/o /tmp/status; : >/tmp/work; (await-text begun /tmp/work; printf '\003'; await-text status /tmp/status) |
+		script -q -c \"trap : INT; rpctrace -o /tmp/o $1; echo status \\\$? >/tmp/status\" /dev/null >/dev/null
+		cat /tmp/status; grep -c detached /tmp/o" 2>&1 | xargs
+}
+equal "while the program runs, ^C does not end the tracing" 'status 4 0' \
+	"$(typed "sh -c 'trap \\\"sleep 1; exit 4\\\" INT; echo begun >/tmp/work; while :; do sleep 0.2; done'")"
+contains "^C ends the tracing of a program that has left the job, and so would never get it" "^status 130 [12] work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1\$" \
+	"$(typed "setsid $t/rpctrace-work until 3 >/tmp/work 2>&1") $(on 1 "kill \$($work_pid); $work_result" 2>&1 | xargs)"
 # A terminal gets a real ^C. It hangs up when rpctrace has ended.
 on 1 40 ": >/tmp/work; ($await_work; until ps | grep -q '[0-9]  *sleep 77'; do sleep 0.1; done; printf '\003'; sleep 1) |
 	script -q -c \"rpctrace -o /tmp/o sh -c 'nohup $t/rpctrace-work until 3 >/tmp/work 2>&1 & exec sleep 77'\" /dev/null" >/dev/null 2>&1
