@@ -126,7 +126,8 @@ attach_send (struct attaching *attaching, mach_port_t name)
       return;
     }
   proxy = ports_proxy (ports, known, attaching->holder);
-  if (exchange_give_send (attaching->task, name, proxy->port, MACH_MSG_TYPE_MAKE_SEND, &state))
+  if (exchange_give_send (attaching->task, name, proxy->port, MACH_MSG_TYPE_MAKE_SEND, &state)
+      == KERN_SUCCESS)
     proxy->makes++;
   else
     proxy_make_send (ports, proxy); /* the proxy ends with this right */

@@ -41,6 +41,15 @@ pause_senders (struct interposer *interposer, struct known_port *known, bool pau
     proxy_pause (&interposer->ports, proxy, pause);
 }
 
+static bool
+has_messages (const struct proxy *proxy)
+{
+  mach_port_status_t status;
+
+  return mach_port_get_receive_status (mach_task_self (), proxy->port, &status) == KERN_SUCCESS
+         && status.mps_msgcount > 0;
+}
+
 /* --- taking ------------------------------------------------------------------------------ */
 
 static struct taken *
@@ -191,25 +200,37 @@ put_back_messages (struct detaching *detaching, struct taken *taken)
 
 /* --- giving back ------------------------------------------------------------------------------ */
 
+/* Gives the task the proxy by which HOLDER sends to KNOWN.  Returns as exchange_give_send does.  */
+static kern_return_t
+give_proxy (struct detaching *detaching, const struct taken *taken, struct known_port *known,
+            struct holder *holder)
+{
+  struct ports *ports = &detaching->interposer->ports;
+  struct proxy *proxy = ports_proxy (ports, known, holder);
+  kern_return_t error = exchange_give_send (detaching->task, taken->name, proxy->port,
+                                            MACH_MSG_TYPE_MAKE_SEND, &taken->state);
+
+  if (error)
+    proxy_make_send (ports, proxy); /* the proxy may end with this right */
+  else
+    proxy->makes++;
+  return error;
+}
+
+/* An untraced task can have inserted a right beside the proxy for the same port.  The kernel allows
+   one name for a port, so the second name gets a proxy again.  */
 static void
 give_send (struct detaching *detaching, const struct taken *taken)
 {
   struct ports *ports = &detaching->interposer->ports;
   struct known_port *known = ports_identify (ports, taken->port, ports->outside);
-  struct proxy *proxy;
+  kern_return_t error = known->home->outside
+                            ? exchange_give_send (detaching->task, taken->name, known->port,
+                                                  MACH_MSG_TYPE_COPY_SEND, &taken->state)
+                            : give_proxy (detaching, taken, known, ports->outside);
 
-  if (known->home->outside)
-    {
-      exchange_give_send (detaching->task, taken->name, known->port, MACH_MSG_TYPE_COPY_SEND,
-                          &taken->state);
-      return;
-    }
-  proxy = ports_proxy (ports, known, ports->outside);
-  if (exchange_give_send (detaching->task, taken->name, proxy->port, MACH_MSG_TYPE_MAKE_SEND,
-                          &taken->state))
-    proxy->makes++;
-  else
-    proxy_make_send (ports, proxy);
+  if (error == KERN_RIGHT_EXISTS)
+    give_proxy (detaching, taken, known, detaching->holder);
 }
 
 static void
@@ -307,14 +328,12 @@ hold_calls (struct interposer *interposer, const struct holder *holder)
 static bool
 has_calls (struct interposer *interposer, struct known_port *known)
 {
-  mach_port_status_t status;
   bool waits = known->waiting.first != NULL || known->fenced > 0;
 
   if (known->dead)
     return false;
   for (struct proxy *proxy = known->proxies; proxy != NULL && !waits; proxy = proxy->next)
-    waits = mach_port_get_receive_status (mach_task_self (), proxy->port, &status) == KERN_SUCCESS
-            && status.mps_msgcount > 0;
+    waits = has_messages (proxy);
   return waits;
 }
 
@@ -397,6 +416,44 @@ stop (struct interposer *interposer, struct holder *holder)
   return !holder->dead;
 }
 
+/* Returns whether a message of HOLDER's task to KNOWN has not reached that port yet.  */
+static bool
+is_under_way (const struct known_port *known, const struct holder *holder)
+{
+  const struct proxy *proxy = ports_proxy_of (known, holder);
+
+  if (proxy == NULL || known->dead || known->kind == PORT_OF_KERNEL)
+    return false;
+  for (const struct queued_message *each = known->waiting.first; each != NULL; each = each->next)
+    if (each->from == holder)
+      return true;
+  return known->busy_for == holder || has_messages (proxy);
+}
+
+static bool
+has_backlog (const struct ports *ports, const struct holder *holder)
+{
+  for (size_t i = 0; i < ports->known.slots; i++)
+    if (ports->known.keys[i] != 0 && is_under_way (ports->known.values[i], holder))
+      return true;
+  return false;
+}
+
+/* Waits until full ports have taken the messages of HOLDER's stopped task.  Its next ones do not
+   pass us, and would overtake them.  The wait has a limit, because a receiver may need the task
+   first.  Releases the lock meanwhile.  */
+static void
+await_backlog (struct interposer *interposer, const struct holder *holder)
+{
+  for (unsigned ms = 0; ms < BACKLOG_PATIENCE_MS; ms += STOP_LOOK_MS)
+    {
+      recall_fence (interposer);
+      if (!has_backlog (&interposer->ports, holder)
+          || dies_within (interposer, holder, STOP_LOOK_MS))
+        return;
+    }
+}
+
 static void
 exchange_rights (struct interposer *interposer, struct holder *holder)
 {
@@ -434,6 +491,7 @@ detach (struct interposer *interposer, struct holder *holder)
       /* The next interposer waits for the end of this claim.  Without a claim it could come at any
          time, and would find the task interposed until the last step.  */
       claim = claim_task (task->port);
+      await_backlog (interposer, holder);
       hold_calls (interposer, holder);
       exchange_rights (interposer, holder);
       finish_calls (interposer, holder);

@@ -28,22 +28,22 @@ give_dead_name (mach_port_t task, mach_port_t name, mach_port_urefs_t urefs)
     mach_port_mod_refs (task, name, MACH_PORT_RIGHT_DEAD_NAME, urefs);
 }
 
-static bool
+static kern_return_t
 give_sends (mach_port_t task, mach_port_t name, mach_port_t port, mach_msg_type_name_t disposition,
             const struct name_state *state)
 {
   if (state->sends == 0)
-    return false;
-  if (mach_port_insert_right (task, name, port, disposition) != KERN_SUCCESS)
-    {
-      give_dead_name (task, name, state->sends);
-      return false;
-    }
+    return KERN_INVALID_CAPABILITY;
+  kern_return_t error = mach_port_insert_right (task, name, port, disposition);
+  if (error && error != KERN_RIGHT_EXISTS)
+    give_dead_name (task, name, state->sends);
+  if (error)
+    return error;
   /* The port may have died since then.  */
   if (state->sends > 1 && !CANARY (REFERENCES)
       && mach_port_mod_refs (task, name, MACH_PORT_RIGHT_SEND, state->sends - 1) != KERN_SUCCESS)
     mach_port_mod_refs (task, name, MACH_PORT_RIGHT_DEAD_NAME, state->sends - 1);
-  return true;
+  return KERN_SUCCESS;
 }
 
 mach_port_t
@@ -108,15 +108,15 @@ exchange_take_send (mach_port_t task, mach_port_t name, struct name_state *state
   return port;
 }
 
-bool
+kern_return_t
 exchange_give_send (mach_port_t task, mach_port_t name, mach_port_t port,
                     mach_msg_type_name_t disposition, const struct name_state *state)
 {
-  bool given = give_sends (task, name, port, disposition, state);
+  kern_return_t error = give_sends (task, name, port, disposition, state);
 
-  if (!CANARY (REQUEST))
+  if (error != KERN_RIGHT_EXISTS && !CANARY (REQUEST))
     request_put (task, name, MACH_NOTIFY_DEAD_NAME, 1, state->dead_name);
-  return given;
+  return error;
 }
 
 mach_port_t

@@ -31,10 +31,13 @@ void exchange_give_receive (mach_port_t task, mach_port_t name, mach_port_t port
                             const struct name_state *state);
 void exchange_give_requests (mach_port_t task, mach_port_t name, const struct name_state *state);
 
-/* Gives TASK a right to PORT.  A right that is moved is consumed.  Returns false if TASK or the
-   port has died; then NAME is a dead name.  */
-bool exchange_give_send (mach_port_t task, mach_port_t name, mach_port_t port,
-                         mach_msg_type_name_t disposition, const struct name_state *state);
+/* Gives TASK a send right to PORT, which stays the caller's.  KERN_RIGHT_EXISTS: TASK has another
+   name for PORT; then NAME stays free, and STATE is unused.  Any other error: TASK or the port has
+   died; then NAME is a dead name.  */
+kern_return_t exchange_give_send (mach_port_t task, mach_port_t name, mach_port_t port,
+                                  mach_msg_type_name_t disposition, const struct name_state *state);
+/* Gives TASK a send-once right to PORT.  A right that is moved is consumed.  Returns false if TASK
+   or the port has died; then NAME is a dead name.  */
 bool exchange_give_send_once (mach_port_t task, mach_port_t name, mach_port_t port,
                               mach_msg_type_name_t disposition, const struct name_state *state);
 

@@ -24,9 +24,10 @@
 #define CLAIM_LOOK_MS 10        /* between two attempts to claim a task */
 #define CLAIM_PATIENCE_MS 10000
 #define RECALL_LOOK_MS 5 /* between two looks for a probe that another interposer passes on */
-#define RECALL_PATIENCE_MS 5000 /* for all probes together, while a task gets its rights back */
-#define GIVE_WAY_NS 1000000     /* the lock is released for so long, so that others can take it */
-#define RESOURCES_NS 10000000   /* between two attempts when the kernel is short of something */
+#define RECALL_PATIENCE_MS 5000  /* for all probes together, while a task gets its rights back */
+#define BACKLOG_PATIENCE_MS 2000 /* for room for the messages of a task that is about to leave */
+#define GIVE_WAY_NS 1000000      /* the lock is released for so long, so that others can take it */
+#define RESOURCES_NS 10000000    /* between two attempts when the kernel is short of something */
 
 /* Most threads in gsync_wait, and most in other kernel calls.  One task may use half of what the
    others leave.  */

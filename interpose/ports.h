@@ -77,10 +77,11 @@ struct known_port
   bool bare;   /* no holder gets a proxy for it */
   bool hidden; /* the watcher writes there, and gets none of these messages */
   bool busy, translating, held;
-  unsigned fenced; /* queues of calls to it that wait for a fence (call_order.h) */
-  bool draining;   /* a thread is passing the waiting messages on */
-  bool refilling;  /* its receive right is ours, so no message may wait for room */
-  bool listed;     /* ports_clean will look at it */
+  const struct holder *busy_for; /* the sender of the message that waits for room; only compared */
+  unsigned fenced;               /* queues of calls to it that wait for a fence (call_order.h) */
+  bool draining;                 /* a thread is passing the waiting messages on */
+  bool refilling;                /* its receive right is ours, so no message may wait for room */
+  bool listed;                   /* ports_clean will look at it */
   uint32_t pins;   /* while this is not 0, neither the port nor its proxies are freed */
   uint32_t keeps;  /* by interpose_keep_port: the record stays, even if its proxies die */
   unsigned chases; /* while refilling: the chases of the message that moves the port */

@@ -109,6 +109,7 @@ end_unsent (struct unsent *unsent, mach_msg_return_t result)
   end_send (&unsent->header, result);
   free (unsent);
   known->busy = false;
+  known->busy_for = NULL;
   return known;
 }
 
@@ -195,7 +196,8 @@ send_to_own_port (mach_msg_header_t *header)
 }
 
 static void
-send_to_task (struct interposer *interposer, struct known_port *known, mach_msg_header_t *header)
+send_to_task (struct interposer *interposer, struct known_port *known, const struct holder *from,
+              mach_msg_header_t *header)
 {
   mach_msg_return_t result = send_if_room (header);
 
@@ -204,6 +206,7 @@ send_to_task (struct interposer *interposer, struct known_port *known, mach_msg_
       struct unsent *unsent = memory_or_wait (sizeof *unsent + header->msgh_size);
 
       known->busy = true;
+      known->busy_for = from;
       unsent->known = known;
       memcpy (&unsent->header, header, header->msgh_size);
       unsent->next = interposer->unsent;
@@ -410,7 +413,7 @@ send_request (struct interposer *interposer, struct known_port *known,
   if (known->refilling)
     send_to_own_port (header);
   else if (ports_kind (known) != PORT_OF_KERNEL)
-    send_to_task (interposer, known, header);
+    send_to_task (interposer, known, translation->from, header);
   else if (has_send_once_reply (header))
     send_counted (interposer, known, translation);
   else if (header->msgh_id != ID_GSYNC_WAIT)

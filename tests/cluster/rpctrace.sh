@@ -283,6 +283,9 @@ out=$(on 1 "rm -f /tmp/traced /tmp/free /tmp/o; : >/tmp/out; $t/rpctrace-host /t
 	>/tmp/traced; await-text waits /tmp/out; kill \$r; wait \$r; >/tmp/free; wait \$d; tail -n 1 /tmp/out" 2>&1)
 equal "the host port keeps its one name" 'host: one name, 2 work' "$out"
 
+equal "a task's messages keep their order when it leaves, and a second name for a port lives on" \
+	'leaving: 0 out of order, 2 names work, the pipe has ended' "$(on 1 60 "$t/rpctrace-leaving" 2>&1)"
+
 # The program lifts its own limit, and works until the tracing process has used 1.5 s.
 equal "a limit on processor time does not end the tracing process" 'beyond 0' "$(on 1 60 '
 	(ulimit -t 1; exec rpctrace -o /dev/null sh -c "ulimit -t unlimited
