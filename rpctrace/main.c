@@ -38,8 +38,7 @@ struct front
   sigset_t blocked_before;
 };
 
-#define REPORT_CHILD 'C'    /* a child of ours has ended; other bytes are numbers of signals */
-#define REPORT_BY_KILL 0x80 /* added to such a number if a process has sent the signal */
+#define REPORT_CHILD 'C' /* a child of ours has ended; other bytes are numbers of signals */
 
 static volatile int reports = -1; /* used by signal handlers */
 
@@ -69,13 +68,11 @@ tell (int pipe, const void *news, size_t bytes)
   (void)unused;
 }
 
-/* The Hurd's C library names no sender, so each signal counts as the terminal's there.  */
 static void
-report (int signal_number, siginfo_t *info, void *context)
+report (int signal_number)
 {
   int saved = errno;
-  int by_kill = info->si_code == SI_USER && info->si_pid > 0 ? REPORT_BY_KILL : 0;
-  unsigned char word = signal_number == SIGCHLD ? REPORT_CHILD : signal_number | by_kill;
+  char word = signal_number == SIGCHLD ? REPORT_CHILD : signal_number;
 
   tell (reports, &word, 1);
   errno = saved;
@@ -88,7 +85,7 @@ catch_signals (const struct options *options, struct front *front)
 {
   /* SA_RESTART is not set: wait_for_tracing repeats its read itself.  On the Hurd, a read that the
      C library repeats may fail with another error.  */
-  struct sigaction action = { .sa_sigaction = report, .sa_flags = SA_SIGINFO };
+  struct sigaction action = { .sa_handler = report };
 
   sigset_t child;
 
@@ -154,11 +151,10 @@ has_left_job (int program)
   return group > 0 && group != getpgrp ();
 }
 
-/* Tells whether WORD reports a signal of the terminal's, which the program has got too.  */
 static bool
-is_for_program (const struct front *front, int word)
+is_for_program (const struct front *front, int signal_number)
 {
-  return program_runs (front) && (word == SIGINT || word == SIGQUIT)
+  return program_runs (front) && (signal_number == SIGINT || signal_number == SIGQUIT)
          && !has_left_job (front->program);
 }
 
@@ -187,7 +183,7 @@ static bool
 wait_for_tracing (struct front *front)
 {
   ssize_t got;
-  unsigned char word;
+  char word;
 
   while (!front->done || (program_runs (front) && front->stopped_by == 0))
     {
@@ -214,7 +210,7 @@ wait_for_tracing (struct front *front)
       else if (is_for_program (front, word))
         front->interrupted_by = word;
       else
-        stop_tracing (front, word & ~REPORT_BY_KILL);
+        stop_tracing (front, word);
     }
   return true;
 }
