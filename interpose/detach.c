@@ -422,7 +422,7 @@ is_under_way (const struct known_port *known, const struct holder *holder)
 {
   const struct proxy *proxy = ports_proxy_of (known, holder);
 
-  if (proxy == NULL || known->dead || known->kind == PORT_OF_KERNEL)
+  if (proxy == NULL || known->dead || known->kind == PORT_OF_KERNEL || known->home == holder)
     return false;
   for (const struct queued_message *each = known->waiting.first; each != NULL; each = each->next)
     if (each->from == holder)
@@ -440,18 +440,20 @@ has_backlog (const struct ports *ports, const struct holder *holder)
 }
 
 /* Waits until full ports have taken the messages of HOLDER's stopped task.  Its next ones do not
-   pass us, and would overtake them.  The wait has a limit, because a receiver may need the task
-   first.  Releases the lock meanwhile.  */
+   pass us, and would overtake them.  The wait ends after *PATIENCE_MS, because a receiver may need
+   the task first.  The next tasks then get little patience, or their waits would add up.  Releases
+   the lock meanwhile.  */
 static void
-await_backlog (struct interposer *interposer, const struct holder *holder)
+await_backlog (struct interposer *interposer, const struct holder *holder, unsigned *patience_ms)
 {
-  for (unsigned ms = 0; ms < BACKLOG_PATIENCE_MS; ms += STOP_LOOK_MS)
+  for (unsigned ms = 0; ms < *patience_ms; ms += STOP_LOOK_MS)
     {
       recall_fence (interposer);
       if (!has_backlog (&interposer->ports, holder)
           || dies_within (interposer, holder, STOP_LOOK_MS))
         return;
     }
+  *patience_ms = STOP_LOOK_MS;
 }
 
 static void
@@ -480,7 +482,7 @@ exchange_rights (struct interposer *interposer, struct holder *holder)
 }
 
 static void
-detach (struct interposer *interposer, struct holder *holder)
+detach (struct interposer *interposer, struct holder *holder, unsigned *backlog_patience_ms)
 {
   struct known_port *task = holder->task;
   vm_address_t claim;
@@ -491,7 +493,7 @@ detach (struct interposer *interposer, struct holder *holder)
       /* The next interposer waits for the end of this claim.  Without a claim it could come at any
          time, and would find the task interposed until the last step.  */
       claim = claim_task (task->port);
-      await_backlog (interposer, holder);
+      await_backlog (interposer, holder, backlog_patience_ms);
       hold_calls (interposer, holder);
       exchange_rights (interposer, holder);
       finish_calls (interposer, holder);
@@ -517,6 +519,7 @@ next_to_detach (struct interposer *interposer)
 void
 interpose_detach_all (struct interposer *interposer)
 {
+  unsigned backlog_patience_ms = BACKLOG_PATIENCE_MS;
   struct holder *holder;
 
   pthread_mutex_lock (&interposer->lock);
@@ -525,7 +528,7 @@ interpose_detach_all (struct interposer *interposer)
   while ((holder = next_to_detach (interposer)) != NULL)
     {
       holder_use (holder);
-      detach (interposer, holder);
+      detach (interposer, holder, &backlog_patience_ms);
       holder_unuse (&interposer->ports, holder);
     }
   pthread_mutex_unlock (&interposer->lock);

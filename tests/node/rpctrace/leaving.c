@@ -13,23 +13,53 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { FIRST_NAME = 0x4711, SECOND_NAME, HIGH_FD = 1000, ID_FIRST = 470200 };
-enum { MESSAGES = 100, MESSAGES_TRACED = 10, PAUSE_US = 20000, WAIT_MS = 10000 };
+enum { FIRST_NAME = 0x4711, SECOND_NAME, HIGH_FD = 1000, ID_PROBE = 470200, ID_FIRST };
+enum { MESSAGES = 30, PAUSE_US = 20000, QUIET_MS = 200, WAIT_MS = 10000 };
 
 static struct message message;
 
-/* Sends the numbered messages, and one more by each name.  */
+/* Sends numbered messages for ever.  */
 [[noreturn]] static void
 be_child (int go)
 {
   read (go, &(char){}, 1);
-  for (int i = 0; i < MESSAGES + 2; i++)
+  for (int id = ID_FIRST;; id++)
     {
-      message_begin (&message, ID_FIRST + i);
-      message_send (&message, i <= MESSAGES ? FIRST_NAME : SECOND_NAME, MACH_PORT_NULL, WAIT_MS);
+      message_begin (&message, id);
+      message_send (&message, FIRST_NAME, MACH_PORT_NULL, WAIT_MS);
     }
-  pause ();
-  _exit (0);
+}
+
+/* Receives COUNT messages slowly.  Returns how many do not have the id *NEXT, which counts up.  */
+static int
+count_disorder (mach_port_t port, int count, int *next)
+{
+  int wrong = 0;
+
+  for (int i = 0; i < count; i++, usleep (PAUSE_US))
+    {
+      const int id = (*next)++;
+
+      wrong += message_receive (&message, port, WAIT_MS) != MACH_MSG_SUCCESS
+               || message.header.msgh_id != id;
+    }
+  return wrong;
+}
+
+/* Tells whether a message by TASK's NAME arrives at PORT.  TASK must send no more.  */
+static bool
+leads_to (mach_port_t task, mach_port_t name, mach_port_t port)
+{
+  mach_msg_type_name_t type;
+  mach_port_t right;
+
+  while (message_receive (&message, port, QUIET_MS) == MACH_MSG_SUCCESS)
+    continue;
+  message_begin (&message, ID_PROBE);
+  return mach_port_extract_right (task, name, MACH_MSG_TYPE_COPY_SEND, &right, &type) == 0
+         && message_send (&message, right, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS
+         && message_receive (&message, port, WAIT_MS) == MACH_MSG_SUCCESS
+         && message.header.msgh_id == ID_PROBE;
 }
 
 /* Returns rpctrace's pid when it has attached.  Only rpctrace keeps PIPE_END.  */
@@ -55,7 +85,7 @@ int
 main (void)
 {
   mach_port_t port = mach_reply_port (), task;
-  int go[2], ends[2], disorder = 0, names = 0;
+  int go[2], ends[2], next = ID_FIRST;
 
   pipe (go);
   pid_t child = fork ();
@@ -67,19 +97,15 @@ main (void)
   pid_t tracer = attach (child, ends[1]);
   mach_port_insert_right (task, SECOND_NAME, port, MACH_MSG_TYPE_MAKE_SEND);
   write (go[1], "", 1);
-  for (int i = 0; i < MESSAGES; i++)
-    {
-      if (i == MESSAGES_TRACED)
-        kill (tracer, SIGTERM);
-      disorder += message_receive (&message, port, WAIT_MS) != MACH_MSG_SUCCESS
-                  || message.header.msgh_id != ID_FIRST + i;
-      usleep (PAUSE_US);
-    }
-  waitpid (tracer, NULL, 0);
-  while (names < 2 && message_receive (&message, port, WAIT_MS) == MACH_MSG_SUCCESS)
-    names++;
+  int disorder = count_disorder (port, MESSAGES, &next);
+  kill (tracer, SIGTERM);
+  while (waitpid (tracer, NULL, WNOHANG) == 0)
+    disorder += count_disorder (port, 1, &next);
+  disorder += count_disorder (port, MESSAGES, &next);
+  task_suspend (task);
+  int names = leads_to (task, FIRST_NAME, port) + leads_to (task, SECOND_NAME, port);
   bool has_ended = poll (&(struct pollfd){ ends[0], POLLIN }, 1, WAIT_MS) == 1;
-  kill (child, SIGKILL);
+  task_terminate (task);
   printf ("leaving: %d out of order, %d names work, the pipe %s\n", disorder, names,
           has_ended ? "has ended" : "is still open");
   return 0;
