@@ -16,6 +16,13 @@
 
 struct caches caches;
 
+/* A request that waits until caches return their promises.  It is on its thread's stack.  */
+struct recall_wait
+{
+  struct recall_wait *next;
+  uint64_t number;
+};
+
 static struct
 {
   uint64_t bytes; /* that caches.promises has allocated */
@@ -27,6 +34,7 @@ static struct
     bool died; /* the port */
   } all[TMPFS_CACHES_MAX];
   uint64_t last_view;
+  struct recall_wait *waits;
   struct node *listed; /* the directories whose entries a cache may know */
   /* The directory in which a promised name has changed last.  */
   uint64_t changing, changing_until_us;
@@ -122,6 +130,25 @@ keep_broken (uint64_t now)
     promises_withhold (caches.promises, now, broken.numbers[i]);
 }
 
+/* Waits for the return of any promise, or until the next look.  HURD_EUSERS if so many requests
+   wait for NUMBER that their threads and their looks would hold up other files.  */
+static error_t
+await_return (uint64_t number)
+{
+  struct recall_wait own = { state.waits, number }, **link = &state.waits;
+  unsigned same = 0;
+  for (const struct recall_wait *each = state.waits; each; each = each->next)
+    same += each->number == number;
+  if (same >= TMPFS_CACHE_WAITING_MAX)
+    return HURD_EUSERS;
+  state.waits = &own;
+  error_t error = server_wait_for (&caches.changed, TMPFS_CACHE_LOOK_MS);
+  while (*link != &own)
+    link = &(*link)->next;
+  *link = own.next;
+  return error;
+}
+
 /* Waits until nobody has a promise on NUMBER.  */
 static error_t
 break_number (uint64_t number)
@@ -134,10 +161,8 @@ break_number (uint64_t number)
       cache_carry_out (now);
       if (!promises_held (caches.promises, number))
         continue;
-      if (server_count_waits (&caches.changed) >= TMPFS_CACHE_WAITING_MAX)
-        return HURD_EUSERS;
       caches.breaks++;
-      error_t error = server_may_go_on (server_wait_for (&caches.changed, TMPFS_CACHE_LOOK_MS));
+      error_t error = server_may_go_on (await_return (number));
       if (error)
         return error;
       now = server_now_us ();

@@ -89,7 +89,7 @@
 #define TMPFS_CACHE_PAUSE_MS 30000u /* a machine that was lost gets no promises for so long */
 #define TMPFS_CACHE_LOAN_MS 60000u  /* for the gathered writes of a cache that answers recalls */
 #define TMPFS_CACHE_LOOK_MS 50u     /* a waiting change looks again after this time */
-#define TMPFS_CACHE_WAITING_MAX 64u /* such changes of one user; the next get EUSERS */
+#define TMPFS_CACHE_WAITING_MAX 64u /* such changes of one file; the next get EUSERS */
 /* A loan needs memory for its bytes, for the pages that they fill in part, and for the file's
    index, which may double.  The index takes less than this part of the file's size.  */
 #define TMPFS_LOAN_SPARE_BYTES (3 * TMPFS_PAGE_BYTES)

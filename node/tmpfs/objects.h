@@ -288,8 +288,6 @@ void server_rest (void);
 uint64_t server_now_us (void);
 /* Returns how many more requests may wait.  */
 unsigned server_waits_left (void);
-/* Returns how many requests of this request's user wait for CHANGED.  */
-unsigned server_count_waits (const pthread_cond_t *changed);
 /* Waits for CHANGED.  The lock is free meanwhile.  */
 error_t server_wait_on (pthread_cond_t *changed);
 /* The same for at most MS milliseconds; then HURD_ETIMEDOUT.  */

@@ -239,15 +239,6 @@ server_waits_left (void)
   return TMPFS_THREADS_BLOCKED_MAX - pool.waiting;
 }
 
-unsigned
-server_count_waits (const pthread_cond_t *changed)
-{
-  unsigned count = 0;
-  for (const struct worker *each = pool.waiters; each; each = each->next)
-    count += each->user == self.user && each->awaited == changed;
-  return count;
-}
-
 void
 server_asked_by (const struct ids *ids)
 {
