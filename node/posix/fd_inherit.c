@@ -49,7 +49,7 @@ fd_after_fork (void)
     {
       struct open_port *each = &fd_table.open_ports[i];
 
-      each->may_lose_writes = false;
+      each->may_be_gathered = each->was_mapped_to_write = false;
       each->locked_inode = 0; /* the locks stay the parent's */
       each->has_write_lock &= each->has_own_ranges;
       drop_port (each->lock_owner);

@@ -43,29 +43,30 @@ struct listing_end
    descriptor.  */
 struct open_port
 {
-  mach_port_t port;        /* a send right, dropped with the last reference */
-  mach_port_t former;      /* the port before open_port_replace, or null */
-  int references;          /* 0: this entry is free */
-  unsigned serial;         /* different for each open port of this process */
-  bool has_edges;          /* its server is known to serve HURD_SELECT_EDGE */
-  bool was_watched;        /* an epoll may have it in its list */
-  bool may_be_terminal;    /* nobody has asked yet whether it is the controlling terminal */
-  bool is_controlling;     /* it is, and reads in the background stop */
-  bool passes_credentials; /* SO_PASSCRED */
-  bool names_only;         /* O_PATH: it names a file, but does not open it */
-  bool is_directory;       /* it has O_DIRECTORY, or getdents has read from it */
-  bool lists_descriptors;  /* it is /dev/fd */
-  bool was_read;           /* so it is open for reading, and is no directory */
-  bool may_lose_writes;    /* netmsg or a mapping may have kept some since the last fsync here */
-  uint8_t first_writes;    /* counted up to HURD_WRITES_UNGATHERED */
-  bool refuses_claims;     /* its server does not serve HURD_SEEK_CLAIM for it */
-  bool is_stream;          /* it is known to have no position */
-  bool is_unshared;        /* this process has opened the file; no other has it, nor a mapping */
-  bool has_flock;          /* this process has set a lock of the open file by flock */
-  bool has_own_ranges;     /* the same by F_OFD_SETLK */
-  bool has_write_flock;    /* its lock by flock is exclusive */
-  bool has_write_lock;     /* on a range; only a request with start and length 0 clears this */
-  int directory_entry;     /* index of the next entry for getdents */
+  mach_port_t port;         /* a send right, dropped with the last reference */
+  mach_port_t former;       /* the port before open_port_replace, or null */
+  int references;           /* 0: this entry is free */
+  unsigned serial;          /* different for each open port of this process */
+  bool has_edges;           /* its server is known to serve HURD_SELECT_EDGE */
+  bool was_watched;         /* an epoll may have it in its list */
+  bool may_be_terminal;     /* nobody has asked yet whether it is the controlling terminal */
+  bool is_controlling;      /* it is, and reads in the background stop */
+  bool passes_credentials;  /* SO_PASSCRED */
+  bool names_only;          /* O_PATH: it names a file, but does not open it */
+  bool is_directory;        /* it has O_DIRECTORY, or getdents has read from it */
+  bool lists_descriptors;   /* it is /dev/fd */
+  bool was_read;            /* so it is open for reading, and is no directory */
+  bool may_be_gathered;     /* netmsg may have gathered a write since this process's last fsync */
+  bool was_mapped_to_write; /* by this process */
+  uint8_t first_writes;     /* counted up to HURD_WRITES_UNGATHERED */
+  bool refuses_claims;      /* its server does not serve HURD_SEEK_CLAIM for it */
+  bool is_stream;           /* it is known to have no position */
+  bool is_unshared;         /* this process has opened the file; no other has it, nor a mapping */
+  bool has_flock;           /* this process has set a lock of the open file by flock */
+  bool has_own_ranges;      /* the same by F_OFD_SETLK */
+  bool has_write_flock;     /* its lock by flock is exclusive */
+  bool has_write_lock;      /* on a range; only a request with start and length 0 clears this */
+  int directory_entry;      /* index of the next entry for getdents */
   struct listing_end listing_end;
   uint64_t locked_inode;  /* of its file, if the process may have locked through it; or 0 */
   uint64_t filesystem;    /* st_fsid of its file, asked for before the first lock; or 0 */

@@ -13,7 +13,7 @@ sync_note_write (struct open_port *open_port)
   if (open_port->is_unshared && open_port->first_writes < HURD_WRITES_UNGATHERED)
     open_port->first_writes++;
   else if (!is_socket)
-    open_port->may_lose_writes = true;
+    open_port->may_be_gathered = true;
 }
 
 void
@@ -23,7 +23,7 @@ sync_note_mapping (int fd)
 
   if (!open_port)
     return;
-  open_port->may_lose_writes = true;
+  open_port->was_mapped_to_write = true;
   open_port_put (open_port);
 }
 
@@ -35,7 +35,7 @@ sync_gathered_writes (struct open_port *closed)
   const unsigned before_ms = self->request_limit_ms;
   int error;
 
-  if (!closed->may_lose_writes)
+  if (!closed->may_be_gathered && !closed->was_mapped_to_write)
     return 0;
   posix_limit_requests (CLOSE_LIMIT_MS);
   error = file_sync (closed->port, 0, HURD_SYNC_GATHERED);
@@ -56,10 +56,10 @@ sync_fd (int fd, bool data_only)
 
   if (!open_port)
     return -EBADF;
-  bool was_unsure = __atomic_exchange_n (&open_port->may_lose_writes, false, __ATOMIC_SEQ_CST);
+  bool was_unsure = __atomic_exchange_n (&open_port->may_be_gathered, false, __ATOMIC_SEQ_CST);
   error = INTERRUPTIBLE (file_sync (open_port->port, 1, data_only));
   if (error && was_unsure)
-    open_port->may_lose_writes = true;
+    open_port->may_be_gathered = true;
   open_port_put (open_port);
   return error == HURD_EOPNOTSUPP || error == MIG_BAD_ID ? -EINVAL : posix_error (error);
 }

@@ -41,7 +41,10 @@ main (int argc, char **argv)
   char *mapped = map_file (argv[1], bytes, true, &fd);
   bool watches = argc == 5 && strcmp (argv[4], "watch") == 0;
   bool stays = watches || (argc == 5 && strcmp (argv[4], "stay") == 0);
+  bool closes = argc == 5 && strcmp (argv[4], "close") == 0;
 
+  if (closes) /* later stores can still get lost */
+    fsync (fd);
   for (long page = 0; stays && page < bytes / MAP_PAGE; page++)
     (void)*(volatile char *)(mapped + page * MAP_PAGE);
   for (long page = 0; page < bytes / MAP_PAGE; page++)
@@ -55,7 +58,7 @@ main (int argc, char **argv)
     (void)*(volatile char *)(mapped + bytes - 1);
   if (stays)
     pause ();
-  if (argc == 5 && strcmp (argv[4], "close") == 0)
+  if (closes)
     return getchar () != EOF || close (fd) != 0;
   if (argc == 4 && msync (mapped, bytes, MS_SYNC) != 0)
     return 1;
