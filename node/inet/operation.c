@@ -58,8 +58,9 @@ set_deadline (struct socket *socket, struct operation *operation)
   uint64_t after = operation->kind == operation_send || operation->kind == operation_connect
                        ? socket->send_timeout_ms
                        : socket->receive_timeout_ms;
+  enum { lag_ms = 2 }; /* port_milliseconds rounds down, and may have read the clock earlier */
   if (operation->kind != operation_select)
-    operation->deadline_ms = after ? port_milliseconds () + after : 0;
+    operation->deadline_ms = after ? port_milliseconds () + lag_ms + after : 0;
   if (operation->deadline_ms
       && (!all.next_deadline_ms || operation->deadline_ms < all.next_deadline_ms))
     all.next_deadline_ms = operation->deadline_ms;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* SO_SNDTIMEO ends a long send, and a connection inherits its listener's SO_PASSCRED.  */
+/* The time limits of sockets hold, and a connection inherits its listener's SO_PASSCRED.  */
 #define _GNU_SOURCE
 #include <netinet/in.h>
 #include <signal.h>
@@ -83,6 +83,28 @@ test_whole_send (void)
 }
 
 static void
+test_receive_limit (void)
+{
+  enum { ROUNDS = 60, SHORT_US = 10000 };
+  int fd = socket (AF_INET, SOCK_DGRAM, 0), early = 0;
+
+  setsockopt (fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){ .tv_usec = SHORT_US },
+              sizeof (struct timeval));
+  for (int i = 0; i < ROUNDS; i++)
+    {
+      struct timeval begun, ended, took;
+
+      gettimeofday (&begun, NULL);
+      recv (fd, data, 1, 0);
+      gettimeofday (&ended, NULL);
+      timersub (&ended, &begun, &took);
+      early += took.tv_sec == 0 && took.tv_usec < SHORT_US;
+    }
+  check (early == 0, "SO_RCVTIMEO does not end early", "%d of %d times", early, ROUNDS);
+  close (fd);
+}
+
+static void
 test_credentials (void)
 {
   char control[CMSG_SPACE (sizeof (struct ucred))];
@@ -107,6 +129,7 @@ main (void)
   test_send_limit (AF_INET, write, "... and a write by TCP");
   test_send_limit (AF_INET, send_plainly, "... and a send by TCP");
   test_whole_send ();
+  test_receive_limit ();
   test_credentials ();
   return check_result ("posix-socket-options");
 }
