@@ -71,11 +71,11 @@ equal "two stops at once both succeed" '0 0' "$(on 2 'netmsg stop & netmsg stop;
 cluster switch clear >/dev/null
 equal "three starts at once all succeed, without a word" 000 "$(on 2 '(for i in 1 2 3; do { netmsg -s /; printf $?; } & done; wait) >/tmp/starts 2>&1
 	cat /tmp/starts')"
+passes "the close of a mapped file succeeds" on 2 '/tests/cluster/sweep /mnt/small 1 1 close </dev/null'
 on 2 '(await-text go /tmp/lost | /tests/cluster/sweep /mnt/small 1 1 close; echo status $?) >/tmp/close 2>&1 &
 	await-text syncing /tmp/close' && end_session || bail_out "the session ends while node 2 has changed pages"
-contains "close tells that the server of a mapped file is lost" '^status 1$' \
+contains "... unless its server is lost" '^status 1$' \
 	"$(on 2 'ls /mnt >/dev/null; echo go >/tmp/lost; await-text status /tmp/close; cat /tmp/close')"
-passes "... and succeeds otherwise" on 2 '/tests/cluster/sweep /mnt/small 1 1 close </dev/null'
 on 1 'killall sweep; settrans -fg /inner; rm /small'
 
 on 1 'head -c 1048576 /dev/urandom >/large' || bail_out "node 1 has a file to read"
