@@ -218,6 +218,9 @@ leaves() # SHELL COMMAND of the program's, SHELL COMMAND with its tracer $r
 goes_on='work: [1-9][0-9]* rounds, 0 wrong, names ([0-9]+) -> \1 [12]$' # a child of the remaining program can be traced, too
 contains "when only the program's child is left, ^C ends the tracing, and rpctrace by that signal" \
 	"^status 130 $goes_on" "$(leaves 'exit 3' 'kill -INT $r')"
+contains "a SIGINT ends no tracing while the program runs; a later SIGQUIT does, with the program's status" \
+	"^traced yet status 4 $goes_on" "$(leaves 'mkfifo /tmp/fin; read _ </tmp/fin; exit 4' 'until [ -p /tmp/fin ]; do sleep 0.1; done
+		kill -INT $r; sleep 1; kill -0 $r && echo traced yet; echo >/tmp/fin; sleep 2; kill -QUIT $r')"
 equal "a program that handles a SIGINT to its group stays traced, and gives its status" '4 0' \
 	"$(on 1 "setsid rpctrace -o /tmp/o sh -c 'trap : INT; kill -INT 0; sleep 1; exit 4'; echo \$?; grep -c detached /tmp/o" 2>&1 | xargs)"
 # typed PROGRAM: rpctrace runs it on a terminal, which gets a ^C.  Prints rpctrace's status and the detachments.
