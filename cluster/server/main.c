@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -132,17 +133,14 @@ S_spread_count (mach_port_t door, int *slots, int *unknown)
 kern_return_t
 S_node_status (mach_port_t door, int *slots, int *used, int *load)
 {
-  struct host_load_info info = {};
-  mach_msg_type_number_t count = HOST_LOAD_INFO_COUNT;
-  mach_port_t host = mach_host_self ();
   struct place_counts counts;
+  double average = 0;
 
-  host_info (host, HOST_LOAD_INFO, (host_info_t)&info, &count);
-  mach_port_deallocate (mach_task_self (), host);
+  getloadavg (&average, 1);
   place_count (server.place, now_us (), &counts);
   *slots = counts.slow ? 0 : counts.slots;
   *used = counts.slots_busy;
-  *load = info.avenrun[0];
+  *load = MIN (average * 1000, INT_MAX);
   return 0;
 }
 

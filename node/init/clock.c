@@ -10,7 +10,6 @@
 #include <mach/mach4.h>
 #include <mach/mach_host.h>
 #include <hurd_abi.h>
-#include <machine_page.h>
 #include "init.h"
 #include "control_server.h"
 #include "date_server.h"
@@ -24,6 +23,7 @@ static struct
   mach_port_t control, file;
   mach_port_t page, shared;    /* proxies of the kernel's page, and of the page of zeroes */
   struct machine_page *mapped; /* the second of these, or null */
+  struct machine_load load;    /* on its way there */
 } clock_node;
 
 /* Makes a memory object that leads to OBJECT's page, and allows at most PROTECTION.  */
@@ -73,19 +73,39 @@ write_cull_time (mach_port_t self)
 {
   struct timespec now;
 
-  if (clock_node.mapped && clock_gettime (CLOCK_MONOTONIC, &now) == 0)
+  if (clock_gettime (CLOCK_MONOTONIC, &now) == 0)
     __atomic_store_n (&clock_node.mapped->culled_ns, now.tv_sec * 1000000000l + now.tv_nsec,
                       __ATOMIC_RELAXED);
   return 0;
 }
 
-/* The write can wait although the page is wired.  Another task keeps the page busy while it waits
-   for a page table.  */
+static vm_size_t
+write_load (mach_port_t self)
+{
+  clock_node.mapped->load = clock_node.load;
+  return 0;
+}
+
+/* A write can wait although the page is wired.  Another task keeps the page busy while it waits for
+   a page table.  */
+static void
+change_page (vm_size_t (*write) (mach_port_t self))
+{
+  if (clock_node.mapped && !errand_waits_for (mach_task_self ()))
+    errand_run_briefly (write, mach_task_self ());
+}
+
 void
 clock_note_cull (void)
 {
-  if (!errand_waits_for (mach_task_self ()))
-    errand_run_briefly (write_cull_time, mach_task_self ());
+  change_page (write_cull_time);
+}
+
+void
+clock_tell_load (const struct machine_load *load)
+{
+  clock_node.load = *load;
+  change_page (write_load);
 }
 
 void

@@ -8,7 +8,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <mach.h>
+#include <mach/thread_info.h>
 #include <hurd/hurd_types.h>
+#include <machine_page.h>
 #include "archive.h"
 
 #define RAMDISKS_MAX 16
@@ -61,6 +63,8 @@ boolean_t log_demux (mach_msg_header_t *request, mach_msg_header_t *reply);
 void clock_prepare (void);
 /* Tells all processes that init is just ending one of many small programs.  Uses errands.  */
 void clock_note_cull (void);
+/* Copies LOAD to the page that all processes share.  Uses errands.  */
+void clock_tell_load (const struct machine_load *load);
 boolean_t clock_demux (mach_msg_header_t *request, mach_msg_header_t *reply);
 kern_return_t clock_map (mach_port_t object, mach_port_t *readable,
                          mach_msg_type_name_t *readable_type, mach_port_t *writable,
@@ -123,9 +127,24 @@ void end_task (mach_port_t task);
 /* Ends each task that has no thread and no right, and whose parent has ended.  Uses errands.  */
 void end_abandoned_tasks (void);
 
+/* ---- load.c */
+struct load
+{
+  struct machine_load told;
+  long counted_ns;        /* the uptime at the last count */
+  long counted_date_s;    /* the time of day then */
+  long runnable, idle_ns; /* found by the present count */
+};
+/* Adds THREAD to the present count.  */
+void load_count_thread (struct load *load, const struct thread_basic_info *thread);
+/* Ends a count of all threads at the uptime NOW_NS, and tells all processes the new averages.  Uses
+   errands.  */
+void load_end_count (struct load *load, long now_ns);
+
 /* ---- turns.c */
 struct turns
 {
+  struct load load;    /* counted along with the aging */
   bool probe_has_run;  /* since the last step */
   long next_ns;        /* no turn is given before this uptime */
   long next_aging_ns;  /* the same for the aging of threads */
@@ -135,7 +154,7 @@ struct turns
 /* Starts a thread that notices when nice programs starve.  It uses TURNS for ever.  */
 void turns_prepare (struct turns *turns);
 /* Lets one starving program run for a tick, or has waiting threads age, if that is due.  The caller
-   must go first.  */
+   must go first.  Uses errands.  */
 void turns_step (struct turns *turns);
 
 /* ---- disks.c */

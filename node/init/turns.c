@@ -115,7 +115,7 @@ give_next_turn (struct turns *turns)
 
 /* The kernel catches up on a thread's aging when it queues the thread again.  */
 static void
-age_threads (void)
+age_threads (struct load *load)
 {
   mach_port_t *threads;
   mach_msg_type_number_t count = all_threads (&threads);
@@ -125,11 +125,15 @@ age_threads (void)
       struct thread_basic_info info;
       mach_msg_type_number_t size = THREAD_BASIC_INFO_COUNT;
 
-      if (thread_info (threads[i], THREAD_BASIC_INFO, (thread_info_t)&info, &size) == KERN_SUCCESS
-          && info.run_state == TH_STATE_RUNNING && info.cur_priority > info.base_priority)
+      if (thread_info (threads[i], THREAD_BASIC_INFO, (thread_info_t)&info, &size) != KERN_SUCCESS)
+        continue;
+      load_count_thread (load, &info);
+      if (info.run_state == TH_STATE_RUNNING && info.cur_priority > info.base_priority)
         thread_priority (threads[i], info.base_priority, FALSE);
     }
   release_ports (threads, count);
+  if (count > 0)
+    load_end_count (load, tick_ns ());
 }
 
 void
@@ -139,7 +143,7 @@ turns_step (struct turns *turns)
 
   if (began_ns >= turns->next_aging_ns)
     {
-      age_threads ();
+      age_threads (&turns->load);
       turns->next_aging_ns = began_ns + AGING_PAUSE_NS + (tick_ns () - began_ns) * PAUSE_PER_TURN;
       return;
     }

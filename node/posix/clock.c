@@ -48,6 +48,11 @@ posix_plain_clock (int clock)
 static long
 clock_ns (int clock)
 {
+  /* The root file system has no finer time, and a file's time must not lie before these clocks.  */
+  if (clock == CLOCK_REALTIME_COARSE)
+    return posix_coarse_realtime_ns ();
+  if (clock == CLOCK_MONOTONIC_COARSE)
+    return posix_coarse_monotonic_ns ();
   if (posix_plain_clock (clock) == CLOCK_REALTIME)
     return posix_realtime_ns ();
   if (posix_plain_clock (clock) == CLOCK_MONOTONIC)

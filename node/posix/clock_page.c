@@ -40,6 +40,7 @@ enum {
   OPENER_WAIT_NS = 500000000,
   OPENER_LOOK_MS = 1
 };
+static_assert (sizeof (struct machine_page) <= SHARED_START);
 enum page_state { UNTRIED, TRYING, MAPPED, MISSING };
 
 static struct
@@ -377,6 +378,12 @@ posix_culled_ns (void)
   return page () ? __atomic_load_n (&now.shared->culled_ns, __ATOMIC_RELAXED) : 0;
 }
 
+void
+posix_machine_load (struct machine_load *load)
+{
+  *load = page () ? now.shared->load : (struct machine_load){};
+}
+
 long
 posix_tick_ns (void)
 {
@@ -409,6 +416,21 @@ posix_realtime_ns (void)
   long offset, ns = read_clocks (&offset);
 
   return ns + offset + date_lead (offset);
+}
+
+long
+posix_coarse_monotonic_ns (void)
+{
+  return posix_tick_ns () + now.lead.monotonic_ns;
+}
+
+long
+posix_coarse_realtime_ns (void)
+{
+  const volatile mapped_time_value_t *mapped = page ();
+  long tick_ns = last_tick (mapped), offset = read_offset (mapped, 0, &tick_ns);
+
+  return tick_ns + offset + date_lead (offset);
 }
 
 /* ---- the lead */

@@ -495,6 +495,8 @@ sys_futex (volatile int *address, int op, int value, const struct timespec *time
     case WAIT_BITSET:
       if (!is_readable (timeout))
         return -EFAULT;
+      if (timeout && !posix_is_time (timeout))
+        return -EINVAL;
       if (!thread_list_is_lock (address) || posix_self ()->thread != signal_state.thread)
         return wait_in_turn (address, value, deadline (op, timeout), op);
       thread_list_wait (value);

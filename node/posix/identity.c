@@ -9,10 +9,10 @@
 #include <sys/utsname.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
-#include <mach/mach_host.h>
 #include <mach/vm_statistics.h>
 #include "files.h"
 #include "guard.h"
+#include "machine_page.h"
 #include "mach/machine_bytes.h"
 
 /* Reads the first word of /etc/hostname; "drove" if there is none.  Returns 0 or -EINTR.  */
@@ -68,21 +68,14 @@ sys_sethostname (const char *name, size_t size)
   return posix_error (error);
 }
 
-/* The kernel's averages are over 5, 30 and 60 s.  Debian's kernel copies them as 64-bit numbers, so
-   its answer has the first, a zero, and the second.  */
 static void
 get_loads (unsigned long loads[3])
 {
-  struct host_load_info info = {};
-  mach_msg_type_number_t count = HOST_LOAD_INFO_COUNT;
-  mach_port_t host = mach_host_self ();
+  struct machine_load load;
 
-  host_info (host, HOST_LOAD_INFO, (host_info_t)&info, &count);
-  mach_port_deallocate (mach_task_self (), host);
-  if (info.avenrun[1] == 0)
-    info.avenrun[1] = info.avenrun[2];
+  posix_machine_load (&load);
   for (int i = 0; i < 3; i++)
-    loads[i] = ((unsigned long)info.avenrun[i] << SI_LOAD_SHIFT) / LOAD_SCALE;
+    loads[i] = ((unsigned long)load.averages[i] << SI_LOAD_SHIFT) / MACHINE_LOAD_SCALE;
 }
 
 long

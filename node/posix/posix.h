@@ -180,9 +180,15 @@ void *posix_shared_page (size_t bytes);
 unsigned posix_machine_mark (void);
 /* Returns culled_ns of machine_page.h, or 0 if the process has no shared page.  */
 long posix_culled_ns (void);
+/* Stores the load of machine_page.h in *LOAD, or zeroes if the process has no shared page.  */
+struct machine_load;
+void posix_machine_load (struct machine_load *load);
+/* Return the monotonic time and the time of day as of the kernel's last tick.  */
+long posix_coarse_monotonic_ns (void);
+long posix_coarse_realtime_ns (void);
 /* ---- clock.c */
-/* Returns the clock that always shows the same time as CLOCK: CLOCK_REALTIME, CLOCK_MONOTONIC, or
-   else CLOCK itself.  */
+/* Returns the clock that shows the same time as CLOCK, to within a tick: CLOCK_REALTIME,
+   CLOCK_MONOTONIC, or else CLOCK itself.  */
 int posix_plain_clock (int clock);
 /* Tells whether TIME is not negative, and has less than a second of nanoseconds.  */
 static inline bool

@@ -5,6 +5,7 @@
    not list these files.  */
 #define _GNU_SOURCE
 #include "proc_files.h"
+#include "machine_page.h"
 #include "process.h"
 #include "prototypes.h"
 #include "shared.h"
@@ -105,13 +106,16 @@ write_loadavg (struct text *text)
   put (text, "0/0 0\n");
 }
 
-/* The second number is the time without work, which is not known.  */
+/* The second number is the time without work.  */
 static void
 write_uptime (struct text *text)
 {
   long hundredths = posix_uptime_ns () / (NS_PER_SECOND / 100);
+  struct machine_load load;
 
-  put (text, "%ld.%02ld 0.00\n", hundredths / 100, hundredths % 100);
+  posix_machine_load (&load);
+  long idle = load.idle_ns / (NS_PER_SECOND / 100);
+  put (text, "%ld.%02ld %ld.%02ld\n", hundredths / 100, hundredths % 100, idle / 100, idle % 100);
 }
 
 static void

@@ -9,6 +9,7 @@
    posix-clocks take: sets those timers for an hour later, and prints their minutes.
    posix-clocks lead NODE PROGRAM...: runs PROGRAM there, while both clocks here are an hour ahead.
    posix-clocks follow: tests that PROGRAM's clocks go on from there.  */
+#define _GNU_SOURCE
 #include <errno.h>
 #include <hurd.h>
 #include <hurd/io.h>
@@ -22,6 +23,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -68,6 +71,44 @@ watch (const char *name, clockid_t clock)
       back += is_before (time, last);
     }
   check (back == 0, name, "%d steps back", back);
+}
+
+/* A program compares a file's time with the coarse clock, to learn whether the file is new.  */
+static void
+test_file_times (void)
+{
+  FILE *file = tmpfile ();
+  struct stat status = {};
+  int early = 0, ahead = 0;
+
+  for (int i = 0; i < EXCHANGES; i++)
+    {
+      struct timespec before = now (CLOCK_REALTIME_COARSE), coarse = now (CLOCK_MONOTONIC_COARSE);
+
+      ahead
+          += is_before (now (CLOCK_MONOTONIC), coarse) || is_before (now (CLOCK_REALTIME), before);
+      early += !file || write (fileno (file), "x", 1) != 1 || fstat (fileno (file), &status) != 0
+               || is_before (status.st_mtim, before);
+    }
+  check (early == 0, "file-time-after-coarse-clock", "%d were early", early);
+  check (ahead == 0, "... which is never ahead", "%d times", ahead);
+  if (file)
+    fclose (file);
+}
+
+static void
+test_bad_futex_times (void)
+{
+  static const struct timespec times[] = { { 0, -1 }, { 0, 1000000000 }, { -1, 0 } };
+  int word = 0;
+  sem_t empty;
+
+  sem_init (&empty, 0, 0);
+  for (size_t i = 0; i < sizeof times / sizeof *times; i++)
+    check (syscall (SYS_futex, &word, 0 /* WAIT */, 0, &times[i]) < 0 && errno == EINVAL,
+           "futex-refuses-bad-time", "number %zu: %s", i, strerror (errno));
+  check (sem_timedwait (&empty, &times[2]) < 0 && errno == ETIMEDOUT, "deadline-before-1970", "%s",
+         strerror (errno));
 }
 
 /* Answers each time that it reads with its own time.  */
@@ -510,6 +551,8 @@ main (int argc, char **argv)
   test_wait ("mutex-until", CLOCK_REALTIME, wait_mutex);
   watch ("time-of-day-never-back", CLOCK_REALTIME);
   watch ("uptime-never-back", CLOCK_MONOTONIC);
+  test_file_times ();
+  test_bad_futex_times ();
   test_two_processes (argv[0]);
   check (system ("/tests/posix-clocks together") == 0, "first-reading-of-two-threads", "no page");
   test_clock_set_back ();

@@ -513,23 +513,6 @@ test_times_in_sigchld (void)
   sigprocmask (SIG_UNBLOCK, &signals, NULL);
 }
 
-/* The kernel counts the threads that can run once a second, and this one is among them.  */
-static void
-test_load (void)
-{
-  double load = 0, told = 0;
-
-  for (time_t end = time (NULL) + 10;
-       getloadavg (&load, 1) == 1 && load < 0.1 && time (NULL) < end;)
-    compute ();
-  FILE *file = fopen ("/proc/loadavg", "r");
-  check (load >= 0.1 && file && fscanf (file, "%lf", &told) == 1 && told > 0, "load", "%.2f, %.2f",
-         load, told);
-  double all[3] = {};
-  getloadavg (all, 3);
-  check (all[1] > 0 && all[2] > 0, "... over longer times", "%.2f, %.2f", all[1], all[2]);
-}
-
 int
 main (int argc, char **argv)
 {
@@ -558,6 +541,5 @@ main (int argc, char **argv)
   test_times_in_sigchld ();
   test_priority ();
   test_priority_while_giving_way ();
-  test_load ();
   return check_result ("posix-usage");
 }
