@@ -21,6 +21,7 @@
 #include "start_translator.h"
 
 enum { TIMEOUT_SECONDS = 60, ARGUMENT_BYTES_MAX = 16384, BUSY_TRIES = 5, CLOSING_US = 50000 };
+enum { CROWDED_US = 100000 };
 enum { TIMEOUT_SECONDS_MAX = 40000 }; /* the kernel ends a wait of over 11.9 hours early */
 
 static const char help[]
@@ -122,9 +123,11 @@ set (file_t node, fsys_t control)
       bool may_detach = wish.force && !(active_flags & FS_TRANS_ORPHAN);
 
       posix_limit_requests (may_detach ? wish.timeout_s * 1000 : 0);
-      error = file_set_translator (node, passive_flags, active_flags,
-                                   wish.force ? FSYS_GOAWAY_FORCE : 0, arguments,
-                                   (mach_msg_type_number_t)bytes, control, MACH_MSG_TYPE_COPY_SEND);
+      while ((error = file_set_translator (node, passive_flags, active_flags,
+                                           wish.force ? FSYS_GOAWAY_FORCE : 0, arguments, bytes,
+                                           control, MACH_MSG_TYPE_COPY_SEND))
+             == HURD_EUSERS)
+        usleep (CROWDED_US); /* the server has done nothing */
       posix_limit_requests (0);
       if (error == MACH_RCV_TIMED_OUT)
         {

@@ -26,6 +26,7 @@ cluster switch cut 3 >/dev/null
 on 2 "$begin; timeout 3 sh -c 'for i in \$(seq 20); do echo; done >/mnt/healthy'; echo status \$?" >"$scratch/healthy" 2>&1 &
 threads=$(on 1 "$begin; ps" | awk '/hurd\/tmpfs/ { print $4 }')
 passes "writes that wait for a lost cache leave tmpfs half of its threads ($threads)" test "$threads" -gt 50 -a "$threads" -le 128
+equal "settrans waits among them" 'status 0' "$(on 1 90 'settrans -g /log; echo status $?')"
 wait $!
 equal "calls to a lost machine hold up no writes to another one" 'status 0' "$(cat "$scratch/healthy")"
 equal "the writes that have waited succeed" '0 failed' "$(on 1 90 'await-text failed /tmp/pile; tail -n 1 /tmp/pile')"
