@@ -300,8 +300,6 @@ static kern_return_t
 give_control (mach_port_t control, mach_port_t dotdot, const struct requester *requester,
               struct opened *opened)
 {
-  if (control != running->filesystem)
-    return WIRE_EOPNOTSUPP;
   if (MACH_PORT_VALID (dotdot))
     mach_port_deallocate (mach_task_self (), dotdot);
   opened->file = requester->administrator ? running->control : running->visitor;
@@ -309,8 +307,8 @@ give_control (mach_port_t control, mach_port_t dotdot, const struct requester *r
   return KERN_SUCCESS;
 }
 
-/* Programs map files that no mount of this machine shows, for example under `on`.  Any user can
-   call sync, so some threads must stay free.  */
+/* Programs map files that no mount of this machine shows, for example under `on`.  On a GNU/Hurd
+   any user can call sync, so some threads must stay free.  */
 static kern_return_t
 sync_pages (int wait, int children)
 {
@@ -346,9 +344,7 @@ forward_to_underlying (mach_msg_header_t *request)
 static boolean_t
 demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
 {
-  bool ends
-      = request->msgh_id == ID_NETMSG_STOP
-        || (request->msgh_id == FSYS_GOAWAY && request->msgh_local_port == running->filesystem);
+  bool ends = request->msgh_id == ID_NETMSG_STOP || request->msgh_id == FSYS_GOAWAY;
 
   refuse_crowd (request, REQUEST_RIGHTS_MAX);
   request_begin (request, reply);
@@ -360,7 +356,8 @@ demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
       ((mig_reply_header_t *)reply)->RetCode = MIG_NO_REPLY;
       return TRUE;
     }
-  if (!netmsg_server (request, reply) && !fsys_server (request, reply))
+  if (!netmsg_server (request, reply)
+      && (request->msgh_local_port != running->filesystem || !fsys_server (request, reply)))
     return FALSE;
   if (ends && ((mig_reply_header_t *)reply)->RetCode == KERN_SUCCESS)
     stop ((mig_reply_header_t *)reply);

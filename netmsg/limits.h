@@ -8,6 +8,7 @@
 #define PEER_NAME_BYTES 64
 #define PEER_ADDRESS_BYTES 128
 #define PEER_USER_BYTES 64
+#define PEER_GROUPS_MAX 64 /* of that user; a peer gets no further ones */
 #define PEER_PATH_BYTES 256
 #define PEER_LINE_BYTES 1024
 #define PEER_PROGRAMS_MAX 10000 /* that run= can allow */

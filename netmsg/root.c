@@ -9,6 +9,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
 #include <hurd.h>
 #include <hurd/fs.h>
 #include <hurd/io.h>
@@ -88,6 +89,21 @@ make_root (mach_port_t file, const char *path, mach_port_t *root, struct complai
                       wire_error_text (result));
 }
 
+/* Stores GID and the further groups of PEER's user in GROUPS, and returns their number.  After a
+   failure the peer has fewer groups, which it could also drop by itself.  */
+static unsigned
+find_groups (const struct peer *peer, unsigned gid, gid_t groups[PEER_GROUPS_MAX])
+{
+  int count = PEER_GROUPS_MAX;
+
+  groups[0] = gid;
+  if (isdigit ((unsigned char)peer->user[0]) || peer_is_root (peer) || peer_is_nobody (peer))
+    return 1;
+  if (getgrouplist (peer->user, gid, groups, &count) >= 0)
+    return count;
+  return count > PEER_GROUPS_MAX ? PEER_GROUPS_MAX : 1;
+}
+
 /* Returns in *RESTRICTED a right to FILE with the access of PEER's user.  FILE stays the
    caller's.
 
@@ -98,13 +114,16 @@ static kern_return_t
 restrict_to_peer (mach_port_t file, const struct peer *peer, unsigned uid, unsigned gid,
                   mach_port_t *restricted)
 {
-  unsigned uids[] = { WIRE_UID_READER, uid }, gids[] = { gid, WIRE_GID_READERS };
+  unsigned uids[] = { WIRE_UID_READER, uid };
+  gid_t gids[PEER_GROUPS_MAX + 1];
+  unsigned gid_count = find_groups (peer, gid, gids);
 
   if (ON_HURD || !peer->read_only)
-    return io_restrict_auth (file, restricted, &uid, 1, &gid, 1);
+    return io_restrict_auth (file, restricted, &uid, 1, gids, gid_count);
+  gids[gid_count++] = WIRE_GID_READERS;
   if (uid == 0)
-    return io_restrict_auth (file, restricted, uids, 2, gids, 2);
-  return io_restrict_auth (file, restricted, &uid, 1, gids, 2);
+    return io_restrict_auth (file, restricted, uids, 2, gids, gid_count);
+  return io_restrict_auth (file, restricted, &uid, 1, gids, gid_count);
 }
 
 /* Takes slashes and "." from the end of PATH, because a lookup would follow a translator there.  */

@@ -197,6 +197,16 @@ as_other() # LABEL OPTIONS UID
 	equal "$1: nothing has changed" "$before" "$(state)"
 }
 as_other "nobody by default" '' 65534
+equal "... and no file serves it as a control port" '5 tried' \
+	"$(on 2 'cd /m; /tests/cluster/false-control . dev/time dev/null servers/netmsg servers/socket/1')"
+on 1 'echo joe:x:1000:1000::/:/bin/sh >>/etc/passwd; echo staff:x:50:ann,joe >>/etc/group
+	echo shared >/srv/open/staff; chgrp 50 /srv/open/staff; chmod 640 /srv/open/staff' && allow 'user=joe path=/srv/open' ||
+	bail_out "node 1 has a user"
+equal "user=NAME brings that user's groups" shared "$(on 2 'cat /m/staff; rm -f /m/staff')"
+on 2 "sed -i '/node1/s/ user=root.*/ ro/' $peers; netmsg stop; ls /m" >/dev/null || bail_out "node 2 lets node 1 only read"
+equal "ro does not keep this machine from binding a socket in the peer's files" 'error 0' \
+	"$(on 2 '/tests/cluster/wanderer bind /m/socket /servers/socket/1; rm /m/socket')"
+on 2 "cat /tmp/peers >$peers"
 as_other "user=1000:100" 'user=1000:100' 1000
 equal "a chain of 40 absolute links into a mount is followed" plain \
 	"$(on 2 'cd /m/srv/open; ln -s ../plain l1; for i in $(seq 39); do ln -s $PWD/l$i l$((i + 1)); done; cat l40; rm l[0-9]*')"
