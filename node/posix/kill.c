@@ -107,12 +107,12 @@ send_to_new_members (const struct members *members, const struct members *known,
 }
 
 static void
-give_stamp (siginfo_t *info)
+give_stamp (siginfo_t *info, bool to_all)
 {
   uint64_t stamp;
 
   if (info->si_signo && proc_new_stamp (posix_process.proc, &stamp) == 0)
-    signal_set_stamp (info, stamp);
+    signal_set_stamp (info, stamp + (to_all ? SIGNAL_STAMP_TO_ALL : 0));
 }
 
 /* Sends INFO, which has a stamp, to each process of GROUP; 0 is the caller's.  With TO_ALL, sends
@@ -156,7 +156,7 @@ process_stop_background (int signal, mach_port_t terminal)
   siginfo_t info = { .si_signo = signal, .si_code = SI_KERNEL };
 
   /* The stamp comes before the look, so the SIGCONT of a later `fg' cancels this stop.  */
-  give_stamp (&info);
+  give_stamp (&info, false);
   if (!terminal_is_in_background (terminal))
     return false;
   send_to_group (0, false, &info, 0);
@@ -170,7 +170,7 @@ static long
 send_to_process (int pid, siginfo_t *info, int session)
 {
   if (info->si_signo == SIGCONT)
-    give_stamp (info);
+    give_stamp (info, false);
   return posix_error (signal_send (pid, info, session));
 }
 
@@ -301,7 +301,7 @@ sys_kill (int pid, int signal)
     return send_to_process (pid, &info, 0);
   if (signal == SIGKILL)
     return kill_group (-pid, &info);
-  give_stamp (&info);
+  give_stamp (&info, pid == -1);
   return send_to_group (-pid, pid == -1, &info, 0);
 }
 
@@ -312,7 +312,7 @@ posix_signal_from_terminal (int pid, int signal, int session)
 
   if (pid > 0)
     return send_to_process (pid, &info, session);
-  give_stamp (&info);
+  give_stamp (&info, false);
   return send_to_group (-pid, false, &info, session);
 }
 

@@ -113,15 +113,13 @@ bool signal_is_only_thread (void);
 /* Returns the thread of this process with the kernel port THREAD, or NULL.  The caller need not
    lock the thread list.  The result is valid only while THREAD cannot end, as in its fault.  */
 struct posix_thread *signal_thread_of_port (mach_port_t thread);
+/* Returns the first signal of SET that ends the process, or 0.  */
+int signal_first_fatal (unsigned long set);
 /* Returns a pending signal that ends this child of vfork.  Returns 0 if there is none, or if the
    process is no such child.  */
 int signal_ending_vforked (void);
 /* Ends the process as if killed by SIGNAL.  */
 [[noreturn]] void signal_die (int signal);
-/* Stop and continue all threads but the caller, which is the signal thread.  STAMP is that of
-   SIGCONT, or 0.  */
-void signal_stop_process (int signal);
-void signal_continue_process (uint64_t stamp);
 /* Keeps threads from interrupting each other, before the task ends.  The kernel could not end it
    in the middle of that (mach/empty_task.h).  */
 void signal_hold_kicks (void);
@@ -129,6 +127,12 @@ void signal_hold_kicks (void);
 struct posix_thread *signal_thread_of_tid (int tid);
 /* Returns the siginfo of SIGNAL if this process sends it with kill.  */
 siginfo_t signal_info_from_self (int signal);
+
+/* ---- signal_stop.c */
+/* Stop and continue all threads but the caller, which is the signal thread.  STAMP is the signal's,
+   or 0.  */
+void signal_stop_process (int signal, uint64_t stamp);
+void signal_continue_process (uint64_t stamp);
 
 /* ---- signal_pending.c.  The caller holds signal_state.lock.  fork.c and vfork.c do not need it:
    no other thread can post a signal then.  */

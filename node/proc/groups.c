@@ -87,8 +87,11 @@ change_group (struct process *process, pid_t group)
   struct process *parent = process->parent;
   const pid_t pid = process->pid, old = process->pgrp;
 
+  if (group == old)
+    return;
   process->pgrp = group;
-  if (!parent || group == old)
+  process->group_stamp = post_new_stamp ();
+  if (!parent)
     return;
   wait_child_changed (parent, pid, old);
   wait_child_changed (parent, pid, group);

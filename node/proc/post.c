@@ -156,11 +156,27 @@ S_proc_keep_signal (mach_port_t port, pid_t pid, int refused, int signal, int co
   return 0;
 }
 
+uint64_t
+post_new_stamp (void)
+{
+  return proc_server.last_stamp += SIGNAL_STAMP_STEP;
+}
+
 kern_return_t
 S_proc_new_stamp (mach_port_t port, uint64_t *stamp)
 {
-  *stamp = ++proc_server.last_stamp;
+  *stamp = post_new_stamp ();
   return 0;
+}
+
+kern_return_t
+S_proc_check_stamp (mach_port_t port, uint64_t stamp)
+{
+  const struct process *process = process_of_port (port);
+
+  if (!process)
+    return HURD_EOPNOTSUPP;
+  return stamp < process->group_stamp ? HURD_ESTALE : 0;
 }
 
 /* Ends the wait for the sent signals with the serial numbers FIRST to LAST, and returns them.  */

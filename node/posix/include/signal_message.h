@@ -50,7 +50,13 @@ signal_can_be_kept (const siginfo_t *info)
    SIGCONT to another process has a stamp too, and other signals have 0 there.
 
    A group's stop reaches the members one by one, so a later SIGCONT can overtake it.  Stamps grow
-   with time, and a process drops a stop whose stamp is less than that of its last SIGCONT.  */
+   with time, and a process drops a stop whose stamp is less than that of its last SIGCONT.
+
+   A process can also leave its group before the stop arrives, and no SIGCONT to the group would
+   reach it then.  So it drops a stop whose stamp is less than that of its move to another group.
+   The process server's stamps are even.  A signal to all processes adds SIGNAL_STAMP_TO_ALL.  */
+enum { SIGNAL_STAMP_TO_ALL = 1, SIGNAL_STAMP_STEP = 2 };
+
 static inline void
 signal_set_stamp (siginfo_t *info, uint64_t stamp)
 {
