@@ -50,11 +50,11 @@ key_of (mach_port_t file, long offset)
 }
 
 /* Maps OBJECT.  If *ADDRESS is a hint only and is in use, the kernel chooses another address.
-   OBJECT belongs to FILE; on success the table of shared memory takes FILE over if the mapping is
-   shared, and OBJECT otherwise.  */
+   That address has none of the bits in MASK.  OBJECT belongs to FILE; on success the table of
+   shared memory takes FILE over if the mapping is shared, and OBJECT otherwise.  */
 static kern_return_t
-map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_port_t file,
-     long offset, vm_prot_t prot, vm_prot_t max_prot)
+map (unsigned long *address, size_t size, vm_offset_t mask, int flags, mach_port_t object,
+     mach_port_t file, long offset, vm_prot_t prot, vm_prot_t max_prot)
 {
   bool is_shared = flags & MAP_SHARED;
   bool is_copy = !is_shared && !(flags & MAP_ANONYMOUS);
@@ -77,7 +77,7 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
       kern_return_t error
           = !is_shared && object != MACH_PORT_NULL
                 ? map_copy (&at, size, !fixed, object, offset, prot)
-                : syscall_vm_map (mach_task_self (), &at, size, 0, !fixed, object, offset, FALSE,
+                : syscall_vm_map (mach_task_self (), &at, size, mask, !fixed, object, offset, FALSE,
                                   prot, max_prot, is_shared ? VM_INHERIT_SHARE : VM_INHERIT_COPY);
       if (error == KERN_SUCCESS)
         {
@@ -99,34 +99,20 @@ map (unsigned long *address, size_t size, int flags, mach_port_t object, mach_po
     }
 }
 
-/* Maps a large block so that munmap frees its pages.  The kernel joins neighbours with equal
+/* Places a large block so that munmap frees its pages.  The kernel joins neighbours with equal
    protection into one object, and keeps all its pages until the last part is unmapped.  The
    alignment keeps large blocks apart.  They also get VM_PROT_EXECUTE, so the kernel does not join
    them with small ones.  The kernel does not enforce that bit.  */
 static long
-map_apart (size_t size)
-{
-  vm_offset_t at = 0, mask = -1ul >> __builtin_clzl (size);
-
-  return limits_allow_memory (0, size, true)
-                 && syscall_vm_map (mach_task_self (), &at, size, mask, TRUE, MACH_PORT_NULL, 0,
-                                    FALSE, VM_PROT_ALL, VM_PROT_ALL, VM_INHERIT_COPY)
-                        == KERN_SUCCESS
-             ? (long)at
-             : -ENOMEM;
-}
-
-static long
 map_anonymous (unsigned long address, size_t size, int prot, int flags)
 {
+  const bool is_apart = size >= APART_BYTES_MIN && size <= APART_BYTES_MAX && address == 0;
   kern_return_t error;
 
-  if (size >= APART_BYTES_MIN && size <= APART_BYTES_MAX && address == 0
-      && prot == (PROT_READ | PROT_WRITE)
-      && !(flags & (MAP_SHARED | MAP_FIXED | MAP_FIXED_NOREPLACE)))
-    return map_apart (size);
-  error = map (&address, size, flags, MACH_PORT_NULL, MACH_PORT_NULL, 0, protection (prot),
-               VM_PROT_ALL);
+  if (is_apart && prot != PROT_NONE)
+    prot |= PROT_EXEC;
+  error = map (&address, size, is_apart ? -1ul >> __builtin_clzl (size) : 0, flags, MACH_PORT_NULL,
+               MACH_PORT_NULL, 0, protection (prot), VM_PROT_ALL);
   if (error == KERN_NO_SPACE && flags & MAP_FIXED_NOREPLACE)
     return -EEXIST;
   return error ? -ENOMEM : (long)address;
@@ -162,7 +148,7 @@ map_object (unsigned long address, size_t size, int prot, int flags, int fd, lon
                                ? VM_PROT_READ | VM_PROT_EXECUTE
                                : VM_PROT_ALL;
       kern_return_t error
-          = map (&address, size, flags, object, file, offset, protection (prot), max_prot);
+          = map (&address, size, 0, flags, object, file, offset, protection (prot), max_prot);
       result = error == KERN_NO_SPACE && flags & MAP_FIXED_NOREPLACE       ? -EEXIST
                : error == KERN_NO_SPACE || error == KERN_RESOURCE_SHORTAGE ? -ENOMEM
                : error                                                     ? posix_error (error)

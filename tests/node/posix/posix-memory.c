@@ -67,6 +67,30 @@ test_free_gives_back (void)
 }
 
 static void
+test_munmap_gives_back (int prot, int flags, const char *name)
+{
+  enum { COUNT = 34, EACH_BYTES = 256 << 10 };
+  char *blocks[COUNT];
+  struct sysinfo before, after;
+
+  for (int i = 0; i < COUNT; i++)
+    {
+      blocks[i] = mmap (NULL, EACH_BYTES, prot, flags | MAP_ANONYMOUS, -1, 0);
+      if (prot == PROT_NONE)
+        mprotect (blocks[i], EACH_BYTES, PROT_READ | PROT_WRITE);
+      memset (blocks[i], 1, EACH_BYTES);
+    }
+  sysinfo (&before);
+  for (int i = 1; i < COUNT - 1; i++)
+    munmap (blocks[i], EACH_BYTES);
+  sysinfo (&after);
+  check (after.freeram > before.freeram + COUNT * EACH_BYTES / 4 * 3, name,
+         "%lu bytes free, then %lu", before.freeram, after.freeram);
+  munmap (blocks[0], EACH_BYTES);
+  munmap (blocks[COUNT - 1], EACH_BYTES);
+}
+
+static void
 test_mmap (void)
 {
   unsigned char *at
@@ -293,6 +317,9 @@ main (void)
   alarm (120);
   test_malloc ();
   test_free_gives_back ();
+  test_munmap_gives_back (PROT_READ | PROT_WRITE, MAP_SHARED, "munmap does that for shared blocks");
+  test_munmap_gives_back (PROT_READ | PROT_WRITE | PROT_EXEC, MAP_PRIVATE, "... executable ones");
+  test_munmap_gives_back (PROT_NONE, MAP_PRIVATE, "... and those that mprotect has opened");
   test_mmap ();
   test_growing_keeps_protection ();
   test_file_mapping ();
