@@ -366,6 +366,20 @@ take_recall (struct file_caches *caches, struct file_cache *cache, mach_msg_head
   mach_msg_destroy (message);
 }
 
+bool
+file_cache_watch_death (struct file_caches *caches, mach_port_t right)
+{
+  mach_port_t self = mach_task_self (), previous;
+
+  if (mach_port_request_notification (self, right, MACH_NOTIFY_DEAD_NAME, 1, caches->deaths,
+                                      MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous)
+      != KERN_SUCCESS)
+    return false;
+  if (MACH_PORT_VALID (previous)) /* of an earlier cache */
+    mach_port_deallocate (self, previous);
+  return true;
+}
+
 /* Ends the caches whose root or mount is NAME, and drops the notification's user reference.  */
 static void
 take_death (struct file_caches *caches, mach_port_t name)
@@ -479,7 +493,10 @@ take_message (struct file_caches *caches, mach_msg_header_t *message)
   else if (cache != NULL)
     take_recall (caches, cache, message);
   else if (port == caches->deaths && message->msgh_id == MACH_NOTIFY_DEAD_NAME)
-    take_death (caches, ((mach_dead_name_notification_t *)message)->not_port);
+    {
+      take_death (caches, ((mach_dead_name_notification_t *)message)->not_port);
+      end_forsaken (caches);
+    }
   else
     mach_msg_destroy (message);
 }

@@ -226,6 +226,8 @@ bool file_cache_is_home (struct file_caches *caches, const struct file_cache *ca
 /* Ends CACHE.  Its memory stays for a while, because another thread may be about to ask CACHE's
    server, and leaves the bridge for moments.  */
 void file_cache_end (struct file_caches *caches, struct file_cache *cache);
+/* Asks for a notice of the death of RIGHT, which stays the caller's.  False: that has failed.  */
+bool file_cache_watch_death (struct file_caches *caches, mach_port_t right);
 /* Lets CACHE end as soon as its borrowed files are back.  */
 void file_cache_end_soon (struct file_caches *caches, struct file_cache *cache);
 /* False: too many ended caches of the machine HOME still have their memory.  */

@@ -121,14 +121,19 @@ file_caches_doubt (struct file_caches *caches, const struct rights_key *home)
       }
 }
 
+static bool
+is_lock (const mach_msg_header_t *message)
+{
+  return message->msgh_id == FILE_LOCK || message->msgh_id == FILE_RECORD_LOCK;
+}
+
 /* Tells whether the program relies on the newest state of all files when MESSAGE is answered.
    After a lock it expects the changes of the last owner, and after a sync those of its
    mappings.  */
 static bool
 needs_newest (const mach_msg_header_t *message)
 {
-  return is_change (message) || message->msgh_id == FILE_LOCK
-         || message->msgh_id == FILE_RECORD_LOCK || message->msgh_id == FILE_SYNC;
+  return is_change (message) || is_lock (message) || message->msgh_id == FILE_SYNC;
 }
 
 /* Leads the answer to MESSAGE through file_changes_finish, if a cache needs to see it.  */
@@ -153,6 +158,9 @@ watch_answer (struct file_caches *caches, struct file_cache *cache, mach_msg_hea
   pending->home = home;
   pending->asker = asker_of (message);
   message->msgh_remote_port = reply;
+  /* The server would grant a dead program's lock, so the next regular look can be too late.  */
+  if (is_lock (message))
+    file_cache_watch_death (caches, pending->asker.reply);
 }
 
 bool

@@ -13,20 +13,12 @@
 static bool
 depend_on (struct file_caches *caches, mach_port_t right)
 {
-  mach_port_t self = mach_task_self (), previous;
-
-  if (mach_port_mod_refs (self, right, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
+  if (mach_port_mod_refs (mach_task_self (), right, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
     return false;
-  if (mach_port_request_notification (self, right, MACH_NOTIFY_DEAD_NAME, 1, caches->deaths,
-                                      MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous)
-      != KERN_SUCCESS)
-    {
-      mach_port_deallocate (self, right);
-      return false;
-    }
-  if (MACH_PORT_VALID (previous)) /* of an earlier cache */
-    mach_port_deallocate (self, previous);
-  return true;
+  if (file_cache_watch_death (caches, right))
+    return true;
+  mach_port_deallocate (mach_task_self (), right);
+  return false;
 }
 
 static struct file_cache *

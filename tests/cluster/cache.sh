@@ -136,6 +136,10 @@ done
 before=$(counted 'of [0-9]+ questions')
 on 2 'for i in $(seq 50); do test -s /m/a/c/f; done'
 passes "... and unchanged files are answered from memory" test $(($(counted 'of [0-9]+ questions') - before)) -gt 80
+equal "a killed program that has waited for a lock does not get it" 'free free free free' \
+	"$(on 2 60 'for pause in 0.1 0.15 0.2 0.25; do (
+		flock 8; flock 9 8>&- & sleep $pause; kill $!; wait $!; sleep 0.03; flock -u 8; sleep 0.1
+		flock -n /m/d/lock echo free) 8>/m/d/lock 9>/m/d/lock 2>/dev/null; done' | xargs)"
 contains "netmsg status tells of the notices" 'by notices of changes' "$(on 2 'netmsg status')"
 make_many
 equal "that cache does not use up its user's opens either, by two names for each file" '90 90 220' \
