@@ -140,7 +140,7 @@ readonly_allows (const mach_msg_header_t *message)
     case DIR_CHANGED:
     case FILE_CHANGED:
     case PROMISE_RECALL:
-    /* The peer's netmsg checks the address of a socket that a program binds in the peer's files.  */
+    /* The peer checks the address of a socket that a program binds in the peer's files.  */
     case SOCKET_WHATIS_ADDRESS:
     /* The peer's answers to this machine's kernel, which maps a file of the peer's.  */
     case ID_MEMORY_OBJECT_DATA_UNAVAILABLE:
