@@ -7,6 +7,7 @@
 #include "signal_send.h"
 #include "signals.h"
 #include <limits.h>
+#include <sys/param.h>
 #include <hurd/msg.h>
 #include <hurd/process.h>
 #include <hurd/process_identity.h>
@@ -106,13 +107,19 @@ send_to_new_members (const struct members *members, const struct members *known,
   return count > 0;
 }
 
+enum { NO_GROUP = -1 };
+
+/* GROUP is the process group that gets the signal, 0 for the caller's, or NO_GROUP.  */
 static void
-give_stamp (siginfo_t *info, bool to_all)
+give_stamp (siginfo_t *info, int group)
 {
   uint64_t stamp;
 
-  if (info->si_signo && proc_new_stamp (posix_process.proc, &stamp) == 0)
-    signal_set_stamp (info, stamp + (to_all ? SIGNAL_STAMP_TO_ALL : 0));
+  if (!info->si_signo || proc_new_stamp (posix_process.proc, &stamp) != 0)
+    return;
+  if (SIGNAL_BIT (info->si_signo) & SIGNALS_STOPPING && group != NO_GROUP)
+    stamp += MAX (group ? group : sys_getpgid (0), 0) % SIGNAL_STAMP_STEP;
+  signal_set_stamp (info, stamp);
 }
 
 /* Sends INFO, which has a stamp, to each process of GROUP; 0 is the caller's.  With TO_ALL, sends
@@ -156,7 +163,7 @@ process_stop_background (int signal, mach_port_t terminal)
   siginfo_t info = { .si_signo = signal, .si_code = SI_KERNEL };
 
   /* The stamp comes before the look, so the SIGCONT of a later `fg' cancels this stop.  */
-  give_stamp (&info, false);
+  give_stamp (&info, 0);
   if (!terminal_is_in_background (terminal))
     return false;
   send_to_group (0, false, &info, 0);
@@ -170,7 +177,7 @@ static long
 send_to_process (int pid, siginfo_t *info, int session)
 {
   if (info->si_signo == SIGCONT)
-    give_stamp (info, false);
+    give_stamp (info, NO_GROUP);
   return posix_error (signal_send (pid, info, session));
 }
 
@@ -301,7 +308,7 @@ sys_kill (int pid, int signal)
     return send_to_process (pid, &info, 0);
   if (signal == SIGKILL)
     return kill_group (-pid, &info);
-  give_stamp (&info, pid == -1);
+  give_stamp (&info, pid == -1 ? NO_GROUP : -pid);
   return send_to_group (-pid, pid == -1, &info, 0);
 }
 
@@ -312,7 +319,7 @@ posix_signal_from_terminal (int pid, int signal, int session)
 
   if (pid > 0)
     return send_to_process (pid, &info, session);
-  give_stamp (&info, false);
+  give_stamp (&info, -pid);
   return send_to_group (-pid, false, &info, session);
 }
 

@@ -261,11 +261,23 @@ sys_getpgrp (void)
   return sys_getpgid (0);
 }
 
+/* Lets the process obey its group's stop before it leaves the group.  The process server keeps a
+   stop during an exec or a fork, and has sent it before it answers a later request.  */
+static void
+await_kept_stop (void)
+{
+  if (posix_process.vforked == MACH_PORT_NULL && signal_state.thread != MACH_PORT_NULL
+      && sys_getpgid (0) > 0)
+    process_signal_self (0);
+}
+
 long
 sys_setpgid (int pid, int group)
 {
   if (group < 0)
     return -EINVAL;
+  if (pid == 0 || pid == sys_getpid ())
+    await_kept_stop ();
   return WITH_PROC (proc_setpgrp (posix_process.proc, pid, group));
 }
 
@@ -283,8 +295,8 @@ sys_getsid (int pid)
 long
 sys_setsid (void)
 {
+  await_kept_stop ();
   long result = WITH_PROC (proc_setsid (posix_process.proc));
-
   if (result)
     return result;
   controlling_set (MACH_PORT_NULL);

@@ -13,7 +13,6 @@
 #include <signal_message.h>
 #include <hurd/interrupt.h>
 #include <hurd/process.h>
-#include <hurd/process_identity.h>
 
 /* A process gets this long to give up its common locks, before it is stopped.  */
 enum { STOP_LOOKS_MAX = 200, STOP_LOOK_MS = 10 };
@@ -65,6 +64,15 @@ give_turn (mach_port_t thread)
   return thread_switch (thread, 0, 0);
 }
 
+/* Tells whether STAMP names a group to which this process no longer belongs.  */
+static bool
+has_left_group (uint64_t stamp)
+{
+  long group = signal_stamp_group (stamp) ? sys_getpgid (0) : 0;
+
+  return group > 0 && group % SIGNAL_STAMP_STEP != signal_stamp_group (stamp);
+}
+
 /* A stopped thread must not hold a lock that other processes wait for.  Nor may it hold the table
    of shared memory, which the signal thread needs to take SIGCONT.  So the threads go on until
    then.
@@ -95,9 +103,7 @@ signal_stop_process (int signal, uint64_t stamp)
       __tl_lock ();
       posix_lock (&signal_state.lock);
     }
-  /* The process asks only now, when no thread can begin a setsid.  */
-  if (stamp && !(stamp & SIGNAL_STAMP_TO_ALL)
-      && proc_check_stamp (posix_process.proc, stamp) == HURD_ESTALE)
+  if (has_left_group (stamp)) /* no thread can begin a setsid now */
     {
       signal_state.stopped = false;
       each_other_thread (thread_resume);

@@ -87,11 +87,8 @@ change_group (struct process *process, pid_t group)
   struct process *parent = process->parent;
   const pid_t pid = process->pid, old = process->pgrp;
 
-  if (group == old)
-    return;
   process->pgrp = group;
-  process->group_stamp = post_new_stamp ();
-  if (!parent)
+  if (!parent || group == old)
     return;
   wait_child_changed (parent, pid, old);
   wait_child_changed (parent, pid, group);

@@ -37,7 +37,7 @@ orphans_hang_up (pid_t group)
     {
       siginfo_t info = { .si_signo = signals[i], .si_code = SI_KERNEL };
 
-      signal_set_stamp (&info, post_new_stamp ());
+      signal_set_stamp (&info, proc_server.last_stamp += SIGNAL_STAMP_STEP);
       for (struct process *p = proc_server.processes; p; p = p->next)
         if (p->pgrp == group && p->life != LIFE_ZOMBIE)
           post_signal (p, &info);

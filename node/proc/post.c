@@ -102,12 +102,25 @@ post_all_unsent (void)
     post_unsent (process);
 }
 
+/* Returns the stamp of INFO's signal when it is merged with the equal one that has WAITING.  A
+   stamp can make the process ignore both.  That is right only for two stops of one group.  */
+static uint64_t
+merged_stamp (const siginfo_t *info, uint64_t waiting)
+{
+  int group = signal_stamp_group (waiting);
+
+  return group && group == signal_stamp_group (signal_stamp (info))
+             ? MAX (waiting, signal_stamp (info))
+             : 0;
+}
+
 void
 post_signal (struct process *process, const siginfo_t *info)
 {
   unsigned bit = 1u << info->si_signo, replaced = bit;
-  /* A stamp can make the process ignore the signal, and with it one that is merged into it.  */
-  uint64_t stamp = process->unsent_signals & bit ? 0 : signal_stamp (info);
+  uint64_t stamp = process->unsent_signals & bit
+                       ? merged_stamp (info, process->unsent[info->si_signo].stamp)
+                       : signal_stamp (info);
 
   if (bit & STOP_SIGNALS && signal_is_overtaken (info, process->continue_stamp))
     return;
@@ -156,27 +169,11 @@ S_proc_keep_signal (mach_port_t port, pid_t pid, int refused, int signal, int co
   return 0;
 }
 
-uint64_t
-post_new_stamp (void)
-{
-  return proc_server.last_stamp += SIGNAL_STAMP_STEP;
-}
-
 kern_return_t
 S_proc_new_stamp (mach_port_t port, uint64_t *stamp)
 {
-  *stamp = post_new_stamp ();
+  *stamp = proc_server.last_stamp += SIGNAL_STAMP_STEP;
   return 0;
-}
-
-kern_return_t
-S_proc_check_stamp (mach_port_t port, uint64_t stamp)
-{
-  const struct process *process = process_of_port (port);
-
-  if (!process)
-    return HURD_EOPNOTSUPP;
-  return stamp < process->group_stamp ? HURD_ESTALE : 0;
 }
 
 /* Ends the wait for the sent signals with the serial numbers FIRST to LAST, and returns them.  */

@@ -76,7 +76,6 @@ struct process
   unsigned sent_signals; /* bit N: the task has not confirmed signal N, so an exec would lose it */
   int last_serial;       /* of the signals that were sent to the process; see signal_message.h */
   uint64_t continue_stamp; /* of the latest SIGCONT that went through this server */
-  uint64_t group_stamp;    /* of the latest move to another group */
   struct unsent_signal
   {
     int code, sender, user, status;
@@ -307,8 +306,6 @@ usage_own_ticks (const struct process *process)
 }
 
 /* ---- post.c */
-/* Returns a stamp (signal_message.h) that is larger than all earlier ones.  */
-uint64_t post_new_stamp (void);
 /* Sends SIGCHLD for CHILD to PARENT.  */
 void post_child_change (struct process *parent, const struct process *child);
 /* Tells the program of CHILD, which still runs in the parent's task, that its own task was

@@ -16,6 +16,7 @@
 #include <stdint.h>
 #include <string.h>
 #include <mach.h>
+#include <hurd_abi.h>
 
 enum { SIGNAL_MESSAGE_ID = 23900 };
 enum { SIGNAL_STANDARD_END = 32 }; /* signals from this number on are queued */
@@ -52,10 +53,17 @@ signal_can_be_kept (const siginfo_t *info)
    A group's stop reaches the members one by one, so a later SIGCONT can overtake it.  Stamps grow
    with time, and a process drops a stop whose stamp is less than that of its last SIGCONT.
 
-   A process can also leave its group before the stop arrives, and no SIGCONT to the group would
-   reach it then.  So it drops a stop whose stamp is less than that of its move to another group.
-   The process server's stamps are even.  A signal to all processes adds SIGNAL_STAMP_TO_ALL.  */
-enum { SIGNAL_STAMP_TO_ALL = 1, SIGNAL_STAMP_STEP = 2 };
+   A process can also leave the group before the stop arrives, and the group's SIGCONT would miss
+   it then.  So the stamp of a group's stop names that group, and only members obey it.  The name
+   is added to a multiple of SIGNAL_STAMP_STEP.  */
+enum { SIGNAL_STAMP_STEP = HURD_PIDS_OF_NODE };
+
+/* Returns the name of the group in STAMP: its id without the home node.  0: there is none.  */
+static inline int
+signal_stamp_group (uint64_t stamp)
+{
+  return stamp % SIGNAL_STAMP_STEP;
+}
 
 static inline void
 signal_set_stamp (siginfo_t *info, uint64_t stamp)

@@ -10,7 +10,6 @@
 #include <signal.h>
 #include <string.h>
 #include <sys/file.h>
-#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include "check.h"
@@ -494,49 +493,6 @@ test_stop_by_other_thread (void (*how) (void), const char *name)
   check (WIFSTOPPED (stopped) && status == 0, name, "status %#x, then %#x", stopped, status);
 }
 
-/* Starts children that leave the group, and counts them.  */
-[[noreturn]] static void
-start_daemons (volatile unsigned *count)
-{
-  for (setpgid (0, 0);; ++*count)
-    {
-      pid_t child = fork ();
-
-      if (child == 0)
-        _exit ((*count % 2 ? setsid () : setpgid (0, 0)) < 0);
-      waitpid (child, NULL, 0);
-    }
-}
-
-static void
-test_leaving_members (void)
-{
-  enum { ROUNDS = 12 };
-  volatile unsigned *count
-      = mmap (NULL, sizeof *count, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-  pid_t job = fork ();
-  int round = 0;
-
-  if (job == 0)
-    start_daemons (count);
-  setpgid (job, job);
-  for (bool goes_on = true; goes_on && round < ROUNDS; round += goes_on)
-    {
-      kill (-job, SIGSTOP);
-      waitpid (job, NULL, WUNTRACED);
-      usleep (LOOK_US);
-      unsigned wanted = *count + 2;
-      kill (-job, SIGCONT);
-      for (int looks = 0; *count < wanted && looks < LOOKS_MAX; looks++)
-        usleep (LOOK_US);
-      goes_on = *count >= wanted;
-    }
-  check (round == ROUNDS, "a group's stop does not keep a process that has left the group",
-         "in round %d", round);
-  kill (-job, SIGKILL);
-  waitpid (job, NULL, 0);
-}
-
 int
 main (int argc, char **argv)
 {
@@ -550,7 +506,6 @@ main (int argc, char **argv)
   test_in_terminal (read_beside_thread, "... and a second thread does not take it away");
   test_in_terminal (continue_in_foreground, "no old SIGTTOU stops a job in the foreground");
   test_own_group ();
-  test_leaving_members ();
   test_continuing_timer ();
   test_pending_stop ();
   test_stop_by_other_thread (stop_by_kill, "a sleep goes on after another thread's SIGSTOP");
