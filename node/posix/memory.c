@@ -20,6 +20,7 @@
 #include "mapped_output.h"
 #include "shared.h"
 
+#define ADDRESS_END (1ul << 47) /* of a task's address space */
 #define APART_BYTES_MIN (64ul << 10)
 #define APART_BYTES_MAX (1ul << 36) /* the address space may have no aligned room for more */
 
@@ -101,15 +102,15 @@ map (unsigned long *address, size_t size, vm_offset_t mask, int flags, mach_port
 
 /* Places a large block so that munmap frees its pages.  The kernel joins neighbours with equal
    protection into one object, and keeps all its pages until the last part is unmapped.  The
-   alignment keeps large blocks apart.  They also get VM_PROT_EXECUTE, so the kernel does not join
-   them with small ones.  The kernel does not enforce that bit.  */
+   alignment keeps large blocks apart.  Writable ones also get VM_PROT_EXECUTE, so the kernel does
+   not join them with small ones.  The kernel does not enforce that bit.  */
 static long
 map_anonymous (unsigned long address, size_t size, int prot, int flags)
 {
   const bool is_apart = size >= APART_BYTES_MIN && size <= APART_BYTES_MAX && address == 0;
   kern_return_t error;
 
-  if (is_apart && prot != PROT_NONE)
+  if (is_apart && prot & PROT_WRITE)
     prot |= PROT_EXEC;
   error = map (&address, size, is_apart ? -1ul >> __builtin_clzl (size) : 0, flags, MACH_PORT_NULL,
                MACH_PORT_NULL, 0, protection (prot), VM_PROT_ALL);
@@ -217,6 +218,8 @@ sys_mmap (void *hint, size_t length, int prot, int flags, int fd, long offset)
     return map_anonymous (address, size, prot, flags);
   if (fd_is_queue (fd))
     return -ENODEV;
+  if (size <= LONG_MAX && offset > LONG_MAX - (long)size)
+    return -EOVERFLOW;
   long result = map_object (address, size, prot, flags, fd, offset);
   bool unsupported = result == -ENODEV || result == -EOPNOTSUPP || result == -ENOSYS;
   if (unsupported && is_zero_device (fd))
@@ -226,6 +229,13 @@ sys_mmap (void *hint, size_t length, int prot, int flags, int fd, long offset)
   return unsupported ? -ENODEV : result;
 }
 
+static bool
+is_in_address_space (vm_address_t address, size_t length)
+{
+  return address <= ADDRESS_END && length <= ADDRESS_END - address;
+}
+
+/* LENGTH is the program's own, because rounding can turn a huge one into 0.  */
 static bool
 is_mapped (vm_address_t address, size_t length)
 {
@@ -245,7 +255,7 @@ sys_munmap (void *address, size_t length)
   unsigned long start = (unsigned long)address;
   bool waits = true;
 
-  if (start & (POSIX_PAGE_SIZE - 1) || length == 0)
+  if (start & (POSIX_PAGE_SIZE - 1) || length == 0 || !is_in_address_space (start, length))
     return -EINVAL;
   return posix_error (mapped_output_unmap (start, start + POSIX_PAGE_ROUND (length), &waits));
 }
@@ -255,7 +265,7 @@ sys_mprotect (void *address, size_t length, int prot)
 {
   if ((unsigned long)address & (POSIX_PAGE_SIZE - 1))
     return -EINVAL;
-  if (!is_mapped ((vm_address_t)address, POSIX_PAGE_ROUND (length))) /* the kernel skips holes */
+  if (!is_mapped ((vm_address_t)address, length)) /* the kernel skips holes */
     return -ENOMEM;
   if (prot & PROT_WRITE && shared_kind (address) == POSIX_PRIVATE
       && !limits_allow_memory ((unsigned long)address, POSIX_PAGE_ROUND (length), true))
@@ -317,7 +327,8 @@ sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void
   unsigned long at = (unsigned long)address;
   size_t old_size = POSIX_PAGE_ROUND (old_length), new_size = POSIX_PAGE_ROUND (new_length);
 
-  if (at & (POSIX_PAGE_SIZE - 1) || old_size == 0 || new_size == 0 || flags & MREMAP_FIXED)
+  if (at & (POSIX_PAGE_SIZE - 1) || old_size == 0 || new_size == 0 || flags & MREMAP_FIXED
+      || !is_in_address_space (at, old_length))
     return -EINVAL;
   if (new_size <= old_size)
     {
@@ -425,7 +436,8 @@ sys_madvise (void *address, size_t length, int advice)
 
   if (advice == MADV_FREE) /* musl's free calls this often */
     return 0;
-  if (start & (POSIX_PAGE_SIZE - 1) || advice < 0 || advice > ADVICE_MAX || end < start)
+  if (start & (POSIX_PAGE_SIZE - 1) || advice < 0 || advice > ADVICE_MAX || end < start
+      || end - start < length)
     return -EINVAL;
   /* These would change what the program or its child finds in the memory.  */
   if (advice == MADV_REMOVE || advice == MADV_DONTFORK || advice == MADV_WIPEONFORK)
@@ -446,7 +458,7 @@ sys_mincore (void *address, size_t length, unsigned char *resident)
 
   if ((vm_address_t)address & (POSIX_PAGE_SIZE - 1))
     return -EINVAL;
-  if (!is_mapped ((vm_address_t)address, size))
+  if (!is_mapped ((vm_address_t)address, length))
     return -ENOMEM;
   if (!posix_guarded_write_all (resident, size / POSIX_PAGE_SIZE))
     return -EFAULT;
@@ -467,7 +479,7 @@ sys_msync (void *address, size_t length, int flags)
   if (start & (POSIX_PAGE_SIZE - 1) || flags & ~(MS_ASYNC | MS_INVALIDATE | MS_SYNC)
       || (flags & MS_ASYNC && flags & MS_SYNC))
     return -EINVAL;
-  if (end < start || !is_mapped (start, end - start))
+  if (!is_mapped (start, length))
     return -ENOMEM;
   if (flags & MS_INVALIDATE && shared_is_locked (start, end))
     return -EBUSY;

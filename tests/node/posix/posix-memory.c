@@ -3,6 +3,8 @@
 #define _GNU_SOURCE
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
+#include <stdint.h>
 #include <signal.h>
 #include <pthread.h>
 #include <semaphore.h>
@@ -10,6 +12,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/random.h>
+#include <sys/syscall.h>
 #include <sys/sysinfo.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -88,6 +91,28 @@ test_munmap_gives_back (int prot, int flags, const char *name)
          "%lu bytes free, then %lu", before.freeram, after.freeram);
   munmap (blocks[0], EACH_BYTES);
   munmap (blocks[COUNT - 1], EACH_BYTES);
+}
+
+static void
+test_huge_ranges (void)
+{
+  char *at = mmap (NULL, PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  int fd = open ("/bin/sh", O_RDONLY);
+  unsigned char resident;
+
+#define REFUSED(call, error) check ((long)(call) == -1 && errno == error, #call, "errno %d", errno)
+  REFUSED (syscall (SYS_mprotect, at, SIZE_MAX, PROT_NONE), ENOMEM); /* musl would round it to 0 */
+  REFUSED (msync (at, SIZE_MAX, MS_SYNC), ENOMEM);
+  REFUSED (mincore (at, SIZE_MAX, &resident), ENOMEM);
+  REFUSED (madvise (at, SIZE_MAX, MADV_NORMAL), EINVAL);
+  REFUSED (mmap (NULL, 4 * PAGE, PROT_READ, MAP_PRIVATE, fd, LONG_MAX - PAGE + 1), EOVERFLOW);
+  REFUSED (munmap (at, SIZE_MAX), EINVAL);
+  REFUSED (munmap ((void *)(1ul << 50), PAGE), EINVAL);
+  REFUSED (mremap (at, -(size_t)PAGE, PAGE, 0), EINVAL);
+  REFUSED (munmap (at, 1ul << 62), EINVAL);
+  at[0] = 1;
+  munmap (at, PAGE);
+  close (fd);
 }
 
 static void
@@ -316,6 +341,7 @@ main (void)
 {
   alarm (120);
   test_malloc ();
+  test_huge_ranges ();
   test_free_gives_back ();
   test_munmap_gives_back (PROT_READ | PROT_WRITE, MAP_SHARED, "munmap does that for shared blocks");
   test_munmap_gives_back (PROT_READ | PROT_WRITE | PROT_EXEC, MAP_PRIVATE, "... executable ones");
