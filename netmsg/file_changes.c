@@ -158,7 +158,7 @@ watch_answer (struct file_caches *caches, struct file_cache *cache, mach_msg_hea
   pending->home = home;
   pending->asker = asker_of (message);
   message->msgh_remote_port = reply;
-  /* The server would grant a dead program's lock, so the next regular look can be too late.  */
+  /* The server must not grant a dead program's lock, so end_forsaken must run at once.  */
   if (is_lock (message))
     file_cache_watch_death (caches, pending->asker.reply);
 }

@@ -89,8 +89,8 @@ make_root (mach_port_t file, const char *path, mach_port_t *root, struct complai
                       wire_error_text (result));
 }
 
-/* Stores GID and the further groups of PEER's user in GROUPS, and returns their number.  After a
-   failure the peer has fewer groups, which it could also drop by itself.  */
+/* Stores GID and the further groups of PEER's user in GROUPS, and returns their number.  A failure
+   only leaves groups out.  That is safe, because a peer can drop its groups anyway.  */
 static unsigned
 find_groups (const struct peer *peer, unsigned gid, gid_t groups[PEER_GROUPS_MAX])
 {

@@ -23,7 +23,7 @@ static struct
   mach_port_t control, file;
   mach_port_t page, shared;    /* proxies of the kernel's page, and of the page of zeroes */
   struct machine_page *mapped; /* the second of these, or null */
-  struct machine_load load;    /* on its way there */
+  struct machine_load load;    /* for write_load */
 } clock_node;
 
 /* Makes a memory object that leads to OBJECT's page, and allows at most PROTECTION.  */

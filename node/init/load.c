@@ -16,7 +16,7 @@ enum { MINUTE_MS = 60000 };
 void
 load_count_thread (struct load *load, const struct thread_basic_info *thread)
 {
-  bool is_server = thread->base_priority < USUAL_PRIORITY; /* as the counting thread is */
+  bool is_server = thread->base_priority < USUAL_PRIORITY; /* init's own thread, too */
   bool works = thread->cur_priority > thread->base_priority
                || thread->creation_time.seconds >= load->counted_date_s;
 
