@@ -59,10 +59,11 @@ test_leaving (bool executes, const char *name)
   setpgid (job, job);
   for (bool goes_on = true; goes_on && round < ROUNDS; round += goes_on)
     {
+      usleep (round % 4 * LOOK_US);
       kill (-job, SIGSTOP);
       if (executes)
         kill (-job, SIGSTOP); /* the process server merges the two */
-      usleep (5 * LOOK_US);
+      usleep (15 * LOOK_US);  /* the exec ends */
       unsigned wanted = *count + 2;
       kill (-job, SIGCONT);
       for (int looks = 0; *count < wanted && looks < LOOKS_MAX; looks++)
@@ -98,23 +99,26 @@ static void
 test_stop_during_exec (void)
 {
   pid_t leader = fork ();
-  bool is_good = true;
+  int joined[2];
+  bool is_good = pipe (joined) == 0;
 
   while (leader == 0)
     pause ();
   setpgid (leader, leader);
-  for (int round = 0; is_good && round < 2 * ROUNDS; round++)
+  for (int round = 0; is_good && round < 4 * ROUNDS; round++)
     {
       pid_t child = fork ();
 
       if (child == 0)
-        _exit (setpgid (0, leader) || execl (self, self, "stay", NULL));
-      while (getpgid (child) == getpgrp ())
-        continue;
+        _exit (setpgid (0, leader) || write (joined[1], "", 1) != 1
+               || execl (self, self, "stay", NULL));
+      read (joined[0], &(char){}, 1);
+      if (round % 2)
+        usleep (LOOK_US / 2);
       kill (-leader, SIGSTOP);
       is_good = getpgid (child) != leader || (stops (child) && getpgid (child) == leader);
       end_process (child);
-      kill (leader, SIGCONT);
+      kill (-leader, SIGCONT);
     }
   check (is_good, "a stop during an exec comes before the new program's setsid", "it has left");
   end_process (leader);
