@@ -53,7 +53,8 @@ static void
 prepare (void)
 {
   int file = open ("/tmp/faults", O_RDWR | O_CREAT | O_TRUNC, 0600);
-  nowhere = mmap (NULL, 4 * LARGE, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  /* The hole lies far from other memory, so no thread's stack fills it later.  */
+  nowhere = mmap ((void *)(1ul << 40), 4 * LARGE, PROT_NONE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   munmap (nowhere, 4 * LARGE);
   nowhere += LARGE;
   constant = mmap (NULL, PAGE, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
