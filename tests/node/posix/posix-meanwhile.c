@@ -521,8 +521,11 @@ getcwd_beside_rename (void)
       || pthread_create (&thread, NULL, move_directory, NULL))
     return 1;
   for (int i = 0; i < 1000; i++)
-    if (!getcwd (path, sizeof path))
-      return 2;
+    {
+      alarm (LIMIT_S); /* on a slow host, all calls together take longer */
+      if (!getcwd (path, sizeof path))
+        return 2;
+    }
   return 0;
 }
 
