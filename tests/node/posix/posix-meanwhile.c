@@ -521,11 +521,8 @@ getcwd_beside_rename (void)
       || pthread_create (&thread, NULL, move_directory, NULL))
     return 1;
   for (int i = 0; i < 1000; i++)
-    {
-      alarm (LIMIT_S); /* on a slow host, all calls together take longer */
-      if (!getcwd (path, sizeof path))
-        return 2;
-    }
+    if (!getcwd (path, sizeof path))
+      return 2;
   return 0;
 }
 
