@@ -9,24 +9,20 @@
 #include <sys/wait.h>
 #include <unistd.h>
 #include "check.h"
+#include "kill_and_wait.h"
 
 enum { ROUNDS = 12, LOOK_US = 10000, LOOKS_MAX = 1500 };
 
 static const char self[] = "/tests/posix-group-changes";
 
-static void
-end_process (pid_t pid)
-{
-  kill (pid, SIGKILL);
-  waitpid (pid, NULL, 0);
-}
-
 static bool
 stops (pid_t child)
 {
+  int status;
+
   for (int looks = 0; looks < LOOKS_MAX; looks++, usleep (LOOK_US))
-    if (waitpid (child, NULL, WUNTRACED | WNOHANG) == child)
-      return true;
+    if (waitpid (child, &status, WUNTRACED | WNOHANG) == child)
+      return WIFSTOPPED (status);
   return false;
 }
 
@@ -90,7 +86,7 @@ test_joining (void)
       while (kill (-child, SIGSTOP) != 0)
         continue;
       is_good = stops (child);
-      end_process (child);
+      kill_and_wait (child);
     }
   check (is_good, "a process that has just joined the group stops", "it runs on");
 }
@@ -99,7 +95,7 @@ static void
 test_stop_during_exec (void)
 {
   pid_t leader = fork ();
-  int joined[2];
+  int joined[2], members = 0;
   bool is_good = pipe (joined) == 0;
 
   while (leader == 0)
@@ -116,12 +112,17 @@ test_stop_during_exec (void)
       if (round % 2)
         usleep (LOOK_US / 2);
       kill (-leader, SIGSTOP);
-      is_good = getpgid (child) != leader || (stops (child) && getpgid (child) == leader);
-      end_process (child);
+      if (getpgid (child) == leader)
+        {
+          members++;
+          is_good = stops (child) && getpgid (child) == leader;
+        }
+      kill_and_wait (child);
       kill (-leader, SIGCONT);
     }
-  check (is_good, "a stop during an exec comes before the new program's setsid", "it has left");
-  end_process (leader);
+  check (is_good && members > 0, "a stop during an exec comes before the new program's setsid",
+         "%d stops have come in time", members);
+  kill_and_wait (leader);
 }
 
 int

@@ -47,14 +47,14 @@ test_goal (const char *name, double wanted)
   check (fabs (goal - wanted) <= 0.1 + wanted / 5, name, "the load goes to %.2f", goal);
 }
 
-/* Returns the second number in the file at PATH, or -1.  */
+/* Returns the number that FORMAT reads from the file at PATH, or -1.  */
 static double
-second_number (const char *path)
+number_in (const char *path, const char *format)
 {
   FILE *file = fopen (path, "r");
   double number = -1;
 
-  if (file && fscanf (file, "%*f %lf", &number) != 1)
+  if (file && fscanf (file, format, &number) != 1)
     number = -1;
   if (file)
     fclose (file);
@@ -72,15 +72,17 @@ main (void)
     for (loops[i] = fork (); loops[i] == 0;)
       continue;
   test_goal ("load-of-three-loops", LOOPS);
-  double idle_s = second_number ("/proc/uptime");
+  double idle_s = number_in ("/proc/uptime", "%*f %lf");
   for (int i = 0; i < LOOPS; i++)
     kill_and_wait (loops[i]);
   test_goal ("load-of-an-idle-node", 0);
-  check (idle_s >= 0 && second_number ("/proc/uptime") > idle_s + 0.5, "idle-time",
-         "%.2f s, then %.2f s", idle_s, second_number ("/proc/uptime"));
+  check (idle_s >= 0 && number_in ("/proc/uptime", "%*f %lf") > idle_s + 0.5, "idle-time",
+         "%.2f s, then %.2f s", idle_s, number_in ("/proc/uptime", "%*f %lf"));
   getloadavg (all, 3);
   check (all[1] > 0 && all[2] > 0, "longer-averages", "%.2f, %.2f", all[1], all[2]);
-  check (fabs (second_number ("/proc/loadavg") - all[1]) < 0.05, "... also in /proc/loadavg",
-         "%.2f", second_number ("/proc/loadavg"));
+  double first = number_in ("/proc/loadavg", "%lf"),
+         second = number_in ("/proc/loadavg", "%*f %lf");
+  check (first > 0 && fabs (first - all[0]) < 0.05 && fabs (second - all[1]) < 0.05,
+         "... also in /proc/loadavg", "%.2f, %.2f", first, second);
   return check_result ("posix-load");
 }
