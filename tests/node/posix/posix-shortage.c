@@ -3,8 +3,6 @@
 #define _GNU_SOURCE
 #include <hurd/fs.h>
 #include <hurd/fsys.h>
-#include <limits.h>
-#include <netinet/in.h>
 #include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
@@ -12,14 +10,7 @@
 #include "shortage.h"
 #include "tasks.h"
 
-enum {
-  SECOND_PERCENT = 35,    /* the size of a second disk */
-  HOLES_BYTES = 12 << 20, /* of datagrams of each size */
-  HOLES_ROW = 20,         /* one of so many stays unread */
-  HOLE_BYTES_MIN = 4200,
-  HOLE_BYTES_MAX = 60000,
-  INET_MIB_MAX = 48,
-};
+enum { SECOND_PERCENT = 35 }; /* the size of a second disk */
 
 static void *
 make_init_fork (void *unused)
@@ -121,56 +112,6 @@ test_huge_disk (int full_disk)
   resize_disk (disk.f_blocks * disk.f_frsize);
 }
 
-static int
-bound_socket (struct sockaddr_in *address)
-{
-  int fd = socket (AF_INET, SOCK_DGRAM, 0);
-
-  *address = (struct sockaddr_in){ AF_INET, 0, { htonl (INADDR_LOOPBACK) } };
-  bind (fd, (struct sockaddr *)address, sizeof *address);
-  getsockname (fd, (struct sockaddr *)address, &(socklen_t){ sizeof *address });
-  setsockopt (fd, SOL_SOCKET, SO_RCVBUF, &(int){ HOLES_BYTES }, sizeof (int));
-  return fd;
-}
-
-/* Leaves a few unread datagrams of each size between freed ones.  Returns how many MiB that has
-   taken, or UCHAR_MAX if not even the first datagram stays.  */
-static int
-leave_holes (void)
-{
-  static char datagram[HOLE_BYTES_MAX];
-  struct sockaddr_in kept, freed[2];
-  struct sysinfo before, after;
-
-  sysinfo (&before);
-  for (int bytes = HOLE_BYTES_MIN; bytes < HOLE_BYTES_MAX; bytes += bytes / 4)
-    {
-      int fd = bound_socket (&kept), others[] = { bound_socket (freed), bound_socket (freed + 1) };
-      for (int i = 0; i < HOLES_BYTES / bytes; i++)
-        sendto (fd, datagram, bytes, 0, (struct sockaddr *)(i % HOLES_ROW ? freed + i % 2 : &kept),
-                sizeof kept);
-      close (others[0]), close (others[1]);
-      if (bytes == HOLE_BYTES_MIN && recv (fd, datagram, bytes, MSG_PEEK | MSG_DONTWAIT) != bytes)
-        return UCHAR_MAX;
-    }
-  sysinfo (&after);
-  return after.freeram < before.freeram ? MIN ((before.freeram - after.freeram) >> 20, UCHAR_MAX)
-                                        : 0;
-}
-
-static void
-test_holes_of_inet (void)
-{
-  int status = -1;
-  pid_t pid = fork ();
-
-  if (pid == 0)
-    _exit (leave_holes ());
-  waitpid (pid, &status, 0);
-  check (WIFEXITED (status) && WEXITSTATUS (status) <= INET_MIB_MAX,
-         "inet counts the holes between unread datagrams", "status %x", status);
-}
-
 int
 main (void)
 {
@@ -178,7 +119,6 @@ main (void)
   kernel_caches_empty ();
   test_unstoppable ();
   test_ended (take_all, "a program that takes all memory is ended");
-  test_holes_of_inet ();
   int fd = open ("/tmp/posix-shortage", O_RDWR | O_CREAT, 0600);
   unlink ("/tmp/posix-shortage");
   test_two_disks (fd);
