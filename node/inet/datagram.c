@@ -62,13 +62,18 @@ udp_arrived (void *argument, struct udp_pcb *udp, struct pbuf *data, const ip_ad
     arrived (argument, data, from, port);
 }
 
-/* Takes a copy, and returns 0 so that lwIP's own protocols get the packet too.  */
+/* Takes a copy, and returns 0 so that lwIP's own protocols get the packet too.  A restricted socket
+   gets only answers to ping, because other ICMP messages quote the packets of all programs.  */
 static u8_t
 raw_arrived (void *argument, struct raw_pcb *raw, struct pbuf *data, const ip_addr_t *from)
 {
+  struct socket *socket = argument;
+  if (socket->restricted
+      && pbuf_try_get_at (data, IPH_HL_BYTES ((struct ip_hdr *)data->payload)) != ICMP_ER)
+    return 0;
   struct pbuf *copy = pbuf_clone (PBUF_RAW, PBUF_RAM, data);
   if (copy)
-    arrived (argument, copy, from, 0);
+    arrived (socket, copy, from, 0);
   return 0;
 }
 
@@ -187,6 +192,14 @@ send_one (struct socket *socket, struct operation *operation, size_t length)
   return error_of (error);
 }
 
+/* A user's other ICMP messages could end the connections of all programs.  */
+static bool
+is_forbidden (const struct socket *socket, const struct operation *operation)
+{
+  return socket->type == socket_raw && socket->restricted
+         && (operation->length == 0 || operation->data[0] != ICMP_ECHO);
+}
+
 kern_return_t
 datagram_send (struct socket *socket, struct operation *operation)
 {
@@ -196,6 +209,8 @@ datagram_send (struct socket *socket, struct operation *operation)
     return socket_take_error (socket);
   if (!operation->has_to && socket->state != socket_connected)
     return HURD_EDESTADDRREQ;
+  if (is_forbidden (socket, operation))
+    return HURD_EPERM;
   size_t segment = socket->segment_bytes ? socket->segment_bytes : socket_datagram_bytes_max;
   if (operation->length > socket_datagram_bytes_max
       || operation->length > segment * socket_segments_max)

@@ -52,7 +52,7 @@ $(B)/host/tests/test-inet: $(inet_host_sources) $(inet_host_lwip) $(inet_headers
 # The linker drops the functions that would need Mach.
 inet_socket_sources := tests/node/inet/no_requests.c node/heap/heap.c \
 	$(addprefix node/inet/,datagram.c ethernet.c loopback.c packet_queue.c socket.c stream.c lwip/port.c)
-inet_socket_tests := $(B)/host/tests/test-inet-limits $(B)/host/tests/test-inet-frames
+inet_socket_tests := $(addprefix $(B)/host/tests/test-inet-,limits frames users)
 $(inet_socket_tests): $(B)/host/tests/test-inet-%: tests/node/inet/test_%.c $(inet_socket_sources) \
 		$(inet_host_lwip) $(inet_headers) $(MIG_READY) node/inet/part.mk
 	@mkdir -p $(@D)

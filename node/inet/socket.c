@@ -130,7 +130,7 @@ socket_make (int type, int protocol, bool restricted, struct socket **result)
     return HURD_ESOCKTNOSUPPORT;
   if (!protocol_fits (type, protocol))
     return HURD_EPROTONOSUPPORT;
-  /* A raw socket receives the packets of all programs.  */
+  /* A raw socket receives the packets of all programs.  datagram.c limits one of ICMP to ping.  */
   if (restricted && type == socket_raw && protocol != IP_PROTO_ICMP)
     return HURD_EPERM;
   struct socket *socket = allocate (type, protocol, restricted);
@@ -224,18 +224,19 @@ socket_address_is_ours (uint32_t ip)
 
 enum { first_port_of_users = 1024 };
 
-/* With SO_REUSEADDR, lwIP would give one port to two listeners.  */
-static bool
-is_served (struct place place)
+bool
+socket_place_is_taken (const struct socket *socket, struct place place)
 {
   for (const struct socket *other = sockets.first; place.port && other; other = other->next)
-    if (other->type == socket_stream && other->state == socket_listening
-        && other->tcp->local_port == lwip_ntohs (place.port))
-      {
-        uint32_t ip = ip_2_ip4 (&other->tcp->local_ip)->addr;
-        if (!ip || !place.ip || ip == place.ip)
-          return true;
-      }
+    {
+      if (other->type != socket->type || (other->type == socket_stream && !other->tcp))
+        continue;
+      struct place held = socket_local (other);
+      bool listens_there
+          = other->state == socket_listening && (!held.ip || !place.ip || held.ip == place.ip);
+      if (held.port == place.port && (listens_there || other->restricted != socket->restricted))
+        return true;
+    }
   return false;
 }
 
@@ -250,15 +251,17 @@ socket_bind_place (struct socket *socket, struct place place)
   switch (socket->type)
     {
     case socket_datagram:
-      return socket->udp->local_port
-                 ? HURD_EINVAL
-                 : error_of (udp_bind (socket->udp, &ip, lwip_ntohs (place.port)));
+      if (socket->udp->local_port)
+        return HURD_EINVAL;
+      if (socket_place_is_taken (socket, place))
+        return HURD_EADDRINUSE;
+      return error_of (udp_bind (socket->udp, &ip, lwip_ntohs (place.port)));
     case socket_raw:
       return error_of (raw_bind (socket->raw, &ip));
     default:
       if (socket->state != socket_unconnected || !socket->tcp || socket->tcp->local_port)
         return HURD_EINVAL;
-      if (is_served (place))
+      if (socket_place_is_taken (socket, place))
         return HURD_EADDRINUSE;
       return error_of (tcp_bind (socket->tcp, &ip, lwip_ntohs (place.port)));
     }

@@ -176,6 +176,9 @@ void user_release (struct user *user);
 void socket_destroy (struct socket *socket);
 kern_return_t socket_take_error (struct socket *socket);
 kern_return_t socket_bind_place (struct socket *socket, struct place place);
+/* Returns whether SOCKET may not have PLACE, even with SO_REUSEADDR.  A listener shares its place
+   with nobody.  Root shares no port with other users, because they could take its packets.  */
+bool socket_place_is_taken (const struct socket *socket, struct place place);
 /* Returns success also if a stream is still connecting.  */
 kern_return_t socket_connect_place (struct socket *socket, struct place place);
 /* Returns whether IP, in network order, is 0.0.0.0 or an address of this machine.  */

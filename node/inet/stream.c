@@ -304,6 +304,8 @@ stream_listen (struct socket *socket, int backlog)
     }
   if (socket->state != socket_unconnected)
     return HURD_EINVAL;
+  if (socket_place_is_taken (socket, socket_local (socket)))
+    return HURD_EADDRINUSE;
   if (!socket->tcp->local_port)
     {
       err_t error = tcp_bind (socket->tcp, IP_ADDR_ANY, 0);

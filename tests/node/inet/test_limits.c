@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* Tests what inet refuses to users who are not root, and what full connections do.  The sockets
-   and lwIP are real.  */
+/* Tests that inet keeps room for root, and what full connections do.  The sockets and lwIP are
+   real.  */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -26,21 +26,6 @@ open_bound (int type, bool restricted)
   assert_int_equal (socket_make (type, 0, restricted, &socket), 0);
   assert_int_equal (socket_bind_place (socket, (struct place){}), 0);
   return socket;
-}
-
-static void
-only_root_binds_low_ports (void **state)
-{
-  for (int i = 0; i < 4; i++)
-    {
-      struct socket *socket;
-      bool restricted = i % 2;
-      assert_int_equal (
-          socket_make (i < 2 ? socket_stream : socket_datagram, 0, restricted, &socket), 0);
-      assert_int_equal (socket_bind_place (socket, (struct place){ .port = PP_HTONS (1023) }),
-                        restricted ? HURD_EACCES : 0);
-      socket_destroy (socket);
-    }
 }
 
 /* ---- memory ---- */
@@ -564,7 +549,6 @@ main (void)
   alarm (limit_s);
   lwip_init ();
   const struct CMUnitTest tests[] = {
-    cmocka_unit_test (only_root_binds_low_ports),
     cmocka_unit_test (unread_datagrams_leave_memory_for_root),
     cmocka_unit_test (unread_streams_leave_memory_for_root),
     cmocka_unit_test (connect_outlasts_a_full_backlog),
