@@ -271,6 +271,11 @@ proc_below_cwd (const char *path)
   return NULL;
 }
 bool
+proc_own_program (const char *path, mach_port_t *file)
+{
+  return false;
+}
+bool
 proc_is_process_folder (const char *path)
 {
   return false;

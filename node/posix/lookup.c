@@ -445,6 +445,8 @@ open_in_proc (const char *path, int flags, mach_port_t *port)
   error = flags & HURD_O_NOLINK ? proc_link_make (path, port) : HURD_ENOENT;
   if (error != HURD_ENOENT)
     return error ? error : open_again (*port, flags & ~LOOKUP_TO_SEND, port);
+  if (proc_own_program (path, port))
+    return open_again (*port, flags & ~LOOKUP_TO_SEND, port);
   error = proc_program_path (path, program);
   if (error != HURD_ENOENT)
     return error ? error : lookup_part (AT_FDCWD, program, strlen (program), flags, 0, port);

@@ -400,6 +400,22 @@ proc_program_path (const char *path, char *program)
   return posix_self ()->has_forsaken && posix_signal_came () ? HURD_EINTR : 0;
 }
 
+bool
+proc_own_program (const char *path, mach_port_t *file)
+{
+  int pid;
+  const char *name = name_of_process (path, &pid);
+
+  if (!name || strcmp (name, "exe") != 0 || pid != sys_getpid ()
+      || posix_startup.port_count <= HURD_INIT_PORT_FILE)
+    return false;
+  *file = posix_startup.ports[HURD_INIT_PORT_FILE];
+  if (!MACH_PORT_VALID (*file) || port_is_dead (*file))
+    return false;
+  refer_port (*file);
+  return true;
+}
+
 /* TRANSLATOR holds the program for symbolic links and the target, in SIZE bytes.  */
 static int
 make_link (const char *translator, size_t size, mach_port_t *link)

@@ -16,6 +16,9 @@ const char *proc_below_cwd (const char *path);
 /* If PATH is /proc/PID/exe, writes the path of that process's program to PROGRAM, which has
    HURD_NAME_SIZE bytes.  Errors: ENOENT for other paths; EINTR if a signal has ended a lookup.  */
 int proc_program_path (const char *path, char *program);
+/* Tells whether PATH is /proc/self/exe, and the program still has its own file.  Then *FILE is a
+   new right of the caller's, even if the file has lost its name.  */
+bool proc_own_program (const char *path, mach_port_t *file);
 /* Tells whether PATH is /proc/self, or /proc/PID for a process or zombie of our home node.  */
 bool proc_is_process_folder (const char *path);
 

@@ -50,7 +50,7 @@ static void
 drop_unused (const struct posix_startup *startup)
 {
   for (unsigned i = 0; i < startup->port_count; i++)
-    if (i == INIT_PORT_AUTH || i > INIT_PORT_SPREAD)
+    if (i == INIT_PORT_AUTH || (i > INIT_PORT_SPREAD && i != HURD_INIT_PORT_FILE))
       drop_port (startup->ports[i]);
 }
 

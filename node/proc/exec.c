@@ -218,9 +218,10 @@ serve_boot_port (mach_port_t port)
   mach_port_mod_refs (mach_task_self (), port, MACH_PORT_RIGHT_RECEIVE, -1);
 }
 
-/* Takes what STARTUP says about the file out of its arrays.  The right stays the request's.  */
+/* Takes what STARTUP says about FILE out of its arrays, and puts FILE there for the new program.
+   The rights stay the request's.  */
 static struct claimed_version
-take_claimed_version (struct startup *startup)
+take_claimed_version (struct startup *startup, mach_port_t file)
 {
   struct claimed_version claimed = { MACH_PORT_NULL };
   size_t ints = sizeof claimed.version / sizeof *startup->ints;
@@ -230,7 +231,7 @@ take_claimed_version (struct startup *startup)
   claimed.placed = MACH_PORT_VALID (startup->ports[HURD_INIT_PORT_MACHINE]);
   if (startup->int_count >= ints)
     claimed.identity = startup->ports[HURD_INIT_PORT_FILE];
-  startup->ports[HURD_INIT_PORT_FILE] = MACH_PORT_NULL;
+  startup->ports[HURD_INIT_PORT_FILE] = file;
   if (claimed.identity != MACH_PORT_NULL)
     memcpy (&claimed.version, startup->ints + startup->int_count - ints, sizeof claimed.version);
   return claimed;
@@ -277,7 +278,7 @@ static int
 start (mach_port_t file, mach_port_t old_task, mach_port_t proc, const char *path,
        struct startup *startup)
 {
-  struct claimed_version claimed = take_claimed_version (startup);
+  struct claimed_version claimed = take_claimed_version (startup, file);
   struct kept_image *image;
   struct elf_source source;
   struct late_answer late = { MACH_PORT_NULL };
@@ -349,14 +350,11 @@ S_exec_exec_paths (mach_port_t exec_port, mach_port_t file, mach_port_t old_task
       uncopy_startup (&startup);
       return error;
     }
-  /* Success: this server owns the rights to the file, its identity and the old task, and the new
-     task has the others in the arrays.  The arrays of names are meant for an exec within the old
-     task, which does not exist here.  */
-  mach_port_deallocate (mach_task_self (), file);
-  if (MACH_PORT_VALID (old_task))
-    mach_port_deallocate (mach_task_self (), old_task);
-  if (port_count > HURD_INIT_PORT_FILE && MACH_PORT_VALID (ports[HURD_INIT_PORT_FILE]))
-    mach_port_deallocate (mach_task_self (), ports[HURD_INIT_PORT_FILE]);
+  /* Success: the new task has the rights in the arrays.  This server keeps the old task, and the
+     file or the identity that it has replaced.  The arrays of names are meant for an exec within
+     the old task, which does not exist here.  */
+  drop_port (old_task);
+  drop_port (port_count > HURD_INIT_PORT_FILE ? ports[HURD_INIT_PORT_FILE] : file);
   if (!argv_inline)
     free_array (argv, argv_size);
   if (!envp_inline)

@@ -266,7 +266,8 @@ enum hurd_init_port {
 #define HURD_INIT_PORT_SLOT (HURD_INIT_PORT_MAX + 3)
 /* Another extension: the identity of the program's file, for an exec server of another machine.
    Then exec's array of integers ends with a struct hurd_file_version, and the server need not ask
-   the file whether it knows the program.  */
+   the file whether it knows the program.  The exec server gives the new program the file itself
+   in this place, for /proc/self/exe.  */
 #define HURD_INIT_PORT_FILE (HURD_INIT_PORT_MAX + 4)
 struct hurd_file_version
 {

@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* A program's file can be changed after a run, and the next exec sees the change.  */
+/* A program's file can be changed after a run, and the next exec sees the change.  A running
+   program keeps its own file.  */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include "check.h"
 #include "silent.h"
 
-enum { PAGE = 4096 };
+enum { PAGE = 4096, SAME_PROGRAM = 7 };
 
 #define PROGRAM "/tmp/posix-changed-programs"
 
@@ -76,9 +78,45 @@ test_patched_program (bool runs_while_mapped, const char *name)
   unlink (PROGRAM);
 }
 
-int
-main (void)
+/* Runs COMMAND, which takes this program's name away.  A child then executes the program again.  */
+static int
+outlive_name (const char *command)
 {
+  struct stat before, after;
+  int status = -1;
+
+  if (stat (PROGRAM, &before) || system (command)
+      || fstat (open ("/proc/self/exe", O_RDONLY), &after) || after.st_ino != before.st_ino)
+    return 1;
+  if (fork () == 0)
+    _exit (execl ("/proc/self/exe", "again", NULL));
+  wait (&status);
+  return status != SAME_PROGRAM << 8;
+}
+
+/* Runs a copy of this program, which runs the shell's command CHANGE.  */
+static void
+test_own_file (const char *change, const char *name)
+{
+  char command[200];
+
+  snprintf (command, sizeof command,
+            "cp /tests/posix-changed-programs " PROGRAM " && " PROGRAM " '%s'", change);
+  int status = system (command);
+  check (status == 0, name, "status %#x", status);
+  system ("rm -f " PROGRAM "*");
+}
+
+int
+main (int argc, char **argv)
+{
+  if (strcmp (argv[0], "again") == 0)
+    return SAME_PROGRAM;
+  if (argc > 1)
+    return outlive_name (argv[1]);
+  test_own_file ("rm " PROGRAM, "/proc/self/exe is the program's file after its removal");
+  test_own_file ("mv " PROGRAM " " PROGRAM ".old; cp /bin/true " PROGRAM,
+                 "... and after another file has got its name");
   test_patched_program (false, "exec sees a change through a mapping");
   test_patched_program (true, "... also if the program ran while it was mapped");
   test_long_program ();

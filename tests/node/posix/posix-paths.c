@@ -324,13 +324,21 @@ test_links_to_proc (void)
   check (ended == 0, "... may-form-a-circle", "status %#x", ended);
 }
 
-/* Replaces the name of this program by a link to the program.  Returns 0 if the lookup fails.  */
+/* Replaces the name of this program by a link to the program.  Returns 0 if the lookup fails in
+   another process, which knows only that name.  */
 static int
 follow_circle (void)
 {
-  return unlink ("circle") || symlink ("/proc/self/exe", "circle")
-         || error_of_open ("/proc/self/exe", O_RDONLY) != ENOENT
-         || error_of_open ("circle", O_RDONLY) != ENOENT;
+  char program[32];
+  int status = -1;
+
+  snprintf (program, sizeof program, "/proc/%d/exe", getpid ());
+  if (fork () == 0)
+    _exit (unlink ("circle") || symlink (program, "circle")
+           || error_of_open (program, O_RDONLY) != ENOENT
+           || error_of_open ("circle", O_RDONLY) != ENOENT);
+  wait (&status);
+  return status != 0;
 }
 
 /* Closes FD.  */
