@@ -7,9 +7,10 @@ enum { bucket_count = 256 };
 static struct
 {
   struct address *buckets[bucket_count];
+  struct list by_use; /* the address that was used last comes last */
   unsigned count;
-  unsigned sweep_at; /* number of addresses at which to look for unused ones */
-} cache = { .sweep_at = addresses_kept };
+  unsigned until_sweep; /* after so many new addresses, look for unused ones */
+} cache = { .by_use = { &cache.by_use, &cache.by_use }, .until_sweep = addresses_kept };
 
 static struct address **
 bucket_of (uint32_t ip, uint16_t port)
@@ -40,47 +41,44 @@ held_by_somebody (struct address *address)
 }
 
 static void
-drop (struct address **link)
+note_use (struct address *address)
 {
-  struct address *address = *link;
+  list_remove (&address->by_use);
+  list_append (&cache.by_use, &address->by_use);
+}
+
+static void
+drop (struct address *address)
+{
+  struct address **link = bucket_of (address->ip, address->port);
+  while (*link != address)
+    link = &(*link)->next_in_bucket;
   *link = address->next_in_bucket;
+  list_remove (&address->by_use);
+  drop_own_references (address);
   object_close (&address->object);
   free (address);
   cache.count--;
-}
-
-/* Programs keep addresses only for a moment.  So the oldest one is probably of a program that
-   collects them.  */
-static void
-drop_oldest (struct address **link)
-{
-  while ((*link)->next_in_bucket)
-    link = &(*link)->next_in_bucket;
-  drop_own_references (*link);
-  drop (link);
 }
 
 unsigned
 addresses_sweep (void)
 {
   for (unsigned i = 0; i < bucket_count; i++)
-    for (struct address **link = &cache.buckets[i], *address; (address = *link);)
+    for (struct address *address = cache.buckets[i], *next; address; address = next)
       {
-        if (held_by_somebody (address))
-          {
-            link = &address->next_in_bucket;
-            continue;
-          }
-        drop (link);
+        next = address->next_in_bucket;
+        if (!held_by_somebody (address))
+          drop (address);
       }
-  cache.sweep_at = 2 * cache.count > addresses_kept ? 2 * cache.count : addresses_kept;
+  cache.until_sweep = cache.count > addresses_kept / 2 ? cache.count : addresses_kept - cache.count;
   return cache.count;
 }
 
 void
 addresses_trim (void)
 {
-  if (cache.count >= cache.sweep_at)
+  if (cache.until_sweep == 0)
     addresses_sweep ();
 }
 
@@ -90,10 +88,15 @@ address_of (uint32_t ip, uint16_t port)
   struct address **bucket = bucket_of (ip, port);
   for (struct address *address = *bucket; address; address = address->next_in_bucket)
     if (address->ip == ip && address->port == port)
-      return address;
-  if (cache.count >= addresses_max && *bucket)
-    drop_oldest (bucket);
-  struct address *address = cache.count < addresses_max ? calloc (1, sizeof *address) : NULL;
+      {
+        note_use (address);
+        return address;
+      }
+  /* Programs keep addresses only for a moment, or use them often.  So the one that has rested
+     longest is probably of a program that collects them.  */
+  if (cache.count >= addresses_max)
+    drop (CONTAINER (cache.by_use.next, struct address, by_use));
+  struct address *address = calloc (1, sizeof *address);
   if (!address)
     return NULL;
   if (object_open (&address->object, object_address))
@@ -105,13 +108,16 @@ address_of (uint32_t ip, uint16_t port)
   address->port = port;
   address->next_in_bucket = *bucket;
   *bucket = address;
+  note_use (address);
   cache.count++;
+  cache.until_sweep -= cache.until_sweep > 0;
   return address;
 }
 
 void
 address_arrived (struct address *address)
 {
+  note_use (address);
   if (++address->own_references >= address_own_references_max)
     drop_own_references (address);
 }

@@ -7,6 +7,7 @@
 
 #include <stdint.h>
 #include <stdbool.h>
+#include "core/base/list.h"
 #include "object.h"
 
 enum {
@@ -22,6 +23,7 @@ struct address
   uint16_t port; /* network byte order */
   uint32_t own_references;
   struct address *next_in_bucket;
+  struct list by_use;
 };
 
 /* Returns the address IP and PORT, both in network byte order.  If too many are in use, an old
