@@ -11,8 +11,10 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <sys/mman.h>
+#include <hurd/fs.h>
 
 #define FOLDER "/dev/sysv"
+#define LIST "names"
 #define PATH_BYTES 64
 
 enum { MAGIC = 0x73797376 };
@@ -31,26 +33,40 @@ struct names
   struct name names[SYSV_KINDS][SYSV_OBJECTS_MAX];
 };
 
-static struct names *names; /* null before the first use */
+/* Both are null before the first use.  The files of the list stay in reach after chroot.  */
+static struct names *names;
+static mach_port_t folder;
 
 static void
 path_of (enum sysv_kind kind, int id, char path[PATH_BYTES])
 {
   static const char *const prefixes[SYSV_KINDS] = { "shm", "sem", "msg" };
 
-  snprintf (path, PATH_BYTES, FOLDER "/%s-%d", prefixes[kind], id % SYSV_OBJECTS_MAX);
+  snprintf (path, PATH_BYTES, "%s-%d", prefixes[kind], id % SYSV_OBJECTS_MAX);
 }
 
-/* The program never sees this descriptor, so RLIMIT_NOFILE does not apply.  */
+/* Opens PATH in the folder.  The program never sees this descriptor, so RLIMIT_NOFILE does not
+   apply.  */
 static long
 open_own (const char *path, int flags, unsigned mode)
 {
+  mach_port_t file;
   long fd;
+  int error = PATIENTLY (
+      lookup_from (folder, path, hurd_open_flags (flags), mode & ~current_umask (), &file));
 
+  if (error)
+    return posix_error (error);
   posix_self ()->ignores_limits = true;
-  fd = PATIENTLY (sys_open (path, flags, mode));
+  fd = fd_install_opened (file, true);
   posix_self ()->ignores_limits = false;
   return fd;
+}
+
+static void
+remove_own (const char *path)
+{
+  PERSISTENT (dir_unlink (folder, path));
 }
 
 /* Makes a file of FILE_BYTES that begins with the SIZE bytes at START.  Only the first FULL_BYTES
@@ -61,8 +77,8 @@ make_file (const char *path, unsigned mode, const void *start, size_t size, size
 {
   long fd, result;
 
-  sys_unlink (path);
-  fd = open_own (path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, mode);
+  remove_own (path);
+  fd = open_own (path, O_RDWR | O_CREAT | O_EXCL, mode);
   if (fd < 0)
     return fd;
   posix_self ()->ignores_limits = true;
@@ -74,7 +90,7 @@ make_file (const char *path, unsigned mode, const void *start, size_t size, size
   posix_self ()->ignores_limits = false;
   sys_close (fd);
   if (result < 0)
-    sys_unlink (path);
+    remove_own (path);
   return result < 0 ? result : 0;
 }
 
@@ -88,25 +104,46 @@ make_names (void)
   char path[PATH_BYTES];
   long error;
 
-  snprintf (path, sizeof path, FOLDER "/new-%ld-%d", sys_getpid (), posix_self ()->tid);
-  sys_mkdir (FOLDER, 0700);
+  snprintf (path, sizeof path, "new-%ld-%d", sys_getpid (), posix_self ()->tid);
   error = make_file (path, 0600, &start, sizeof start, sizeof *names, sizeof *names);
   if (error)
     return error;
-  error = sys_link (path, FOLDER "/names");
-  sys_unlink (path);
+  error = posix_error (PERSISTENT (dir_rename (folder, path, folder, LIST, TRUE)));
+  if (error)
+    remove_own (path);
   return error == -EEXIST ? 0 : error;
+}
+
+static long
+find_folder (void)
+{
+  mach_port_t none = MACH_PORT_NULL, found;
+  int error;
+
+  if (folder)
+    return 0;
+  if ((error = path_lookup (AT_FDCWD, FOLDER, 0, 0, &found)) == HURD_ENOENT)
+    {
+      sys_mkdir (FOLDER, 0700);
+      error = path_lookup (AT_FDCWD, FOLDER, 0, 0, &found);
+    }
+  if (error == 0
+      && !__atomic_compare_exchange_n (&folder, &none, found, false, __ATOMIC_ACQ_REL,
+                                       __ATOMIC_ACQUIRE))
+    drop_port (found);
+  return posix_error (error);
 }
 
 long
 sysv_find_names (void)
 {
   struct names *none = NULL;
-  long fd, address, error = 0;
+  long fd, address, error;
 
   if (names)
     return 0;
-  while ((fd = open_own (FOLDER "/names", O_RDWR | O_CLOEXEC, 0)) == -ENOENT && !error)
+  fd = error = PATIENTLY (find_folder ());
+  while (!error && (fd = open_own (LIST, O_RDWR, 0)) == -ENOENT)
     error = PATIENTLY (make_names ());
   if (fd < 0)
     return error == -ENOENT ? -ENOSYS : error ? error : fd; /* this root has no /dev */
@@ -164,7 +201,7 @@ sysv_open_file (enum sysv_kind kind, int id, int flags)
   long fd;
 
   path_of (kind, id, path);
-  fd = open_own (path, flags | O_CLOEXEC, 0);
+  fd = open_own (path, flags, 0);
   /* The file is that of ID if ID still exists now.  */
   if (fd >= 0 && !sysv_exists (kind, id))
     {
@@ -257,7 +294,7 @@ sysv_remove (struct sysv_object *object)
     {
       entry_of (object->kind, object->id)->id = 0;
       path_of (object->kind, object->id, path);
-      PATIENTLY (sys_unlink (path));
+      remove_own (path);
     }
   common_unlock (&names->lock);
   if (!exists)

@@ -152,6 +152,21 @@ test_exec (const char *program)
   shmctl (id, IPC_RMID, NULL);
 }
 
+/* A child uses and removes a segment after its chroot, and makes another one.  */
+static void
+test_chroot (void)
+{
+  int old = shmget (IPC_PRIVATE, BYTES, 0600);
+  pid_t pid = fork ();
+
+  if (pid == 0)
+    _exit (chroot ("/var/empty") || shmat (old, NULL, 0) == (void *)-1
+           || shmctl (old, IPC_RMID, NULL) || shmget (KEY + 1, BYTES, IPC_CREAT | 0600) < 0);
+  int status = status_of (pid), made = shmget (KEY + 1, 0, 0);
+  check (status == 0 && attachments (made) == 0, "segments-outlast-chroot", "status 0x%x", status);
+  shmctl (made, IPC_RMID, NULL);
+}
+
 int
 main (int count, char **arguments)
 {
@@ -162,5 +177,6 @@ main (int count, char **arguments)
   test_attaching ();
   test_unmapping ();
   test_exec (arguments[0]);
+  test_chroot ();
   return check_result ("posix-sysv-memory");
 }
