@@ -327,7 +327,7 @@ sys_mremap (void *address, size_t old_length, size_t new_length, int flags, void
   unsigned long at = (unsigned long)address;
   size_t old_size = POSIX_PAGE_ROUND (old_length), new_size = POSIX_PAGE_ROUND (new_length);
 
-  if (at & (POSIX_PAGE_SIZE - 1) || old_size == 0 || new_size == 0 || flags & MREMAP_FIXED
+  if (at & (POSIX_PAGE_SIZE - 1) || old_size == 0 || new_size == 0 || flags & ~MREMAP_MAYMOVE
       || !is_in_address_space (at, old_length))
     return -EINVAL;
   if (new_size <= old_size)

@@ -109,6 +109,7 @@ test_huge_ranges (void)
   REFUSED (munmap (at, SIZE_MAX), EINVAL);
   REFUSED (munmap ((void *)(1ul << 50), PAGE), EINVAL);
   REFUSED (mremap (at, -(size_t)PAGE, PAGE, 0), EINVAL);
+  REFUSED (mremap (at, PAGE, PAGE, MREMAP_MAYMOVE | MREMAP_DONTUNMAP), EINVAL);
   REFUSED (munmap (at, 1ul << 62), EINVAL);
   at[0] = 1;
   munmap (at, PAGE);
