@@ -81,6 +81,16 @@ open_again (mach_port_t port, int flags, mach_port_t *result)
   return error;
 }
 
+/* Like open_again, for a file that the C library has found by itself.  */
+static int
+open_existing (mach_port_t port, int flags, mach_port_t *result)
+{
+  if (!(flags & HURD_O_CREAT && flags & HURD_O_EXCL))
+    return open_again (port, flags & ~LOOKUP_TO_SEND, result);
+  drop_port (port);
+  return HURD_EEXIST;
+}
+
 /* Like open_again, for a lookup that was restarted at BEGUN_NS.  A restart takes an open away from
    its named pipe for up to twice the lookup's time.  So the open now waits three times that time,
    whatever signals come.  Otherwise two opens under periodic signals might never meet.  */
@@ -151,10 +161,7 @@ open_descriptor (int fd, int flags, mach_port_t *result)
 
   if (!port_of_path_descriptor (fd, &port))
     return HURD_ENOENT;
-  if (!(flags & HURD_O_CREAT && flags & HURD_O_EXCL))
-    return open_again (port, flags, result);
-  drop_port (port);
-  return HURD_EEXIST;
+  return open_existing (port, flags, result);
 }
 
 /* The part of a path that has not been sent to a server yet.  */
@@ -444,14 +451,14 @@ open_in_proc (const char *path, int flags, mach_port_t *port)
     return open_empty_folder (flags, port);
   error = flags & HURD_O_NOLINK ? proc_link_make (path, port) : HURD_ENOENT;
   if (error != HURD_ENOENT)
-    return error ? error : open_again (*port, flags & ~LOOKUP_TO_SEND, port);
+    return error ? error : open_existing (*port, flags, port);
   if (proc_own_program (path, port))
-    return open_again (*port, flags & ~LOOKUP_TO_SEND, port);
+    return open_existing (*port, flags, port);
   error = proc_program_path (path, program);
   if (error != HURD_ENOENT)
     return error ? error : lookup_part (AT_FDCWD, program, strlen (program), flags, 0, port);
   error = flags & HURD_O_WRITE ? HURD_ENOENT : proc_file_make (path, port);
-  return error ? error : open_again (*port, flags & ~LOOKUP_TO_SEND, port);
+  return error ? error : open_existing (*port, flags, port);
 }
 
 /* Looks up one of the files that the C library writes.  ENOENT if PATH is none of them.  That takes
@@ -484,7 +491,7 @@ path_lookup (int dirfd, const char *path, int flags, unsigned mode, mach_port_t 
   if (fd == FD_OF_CWD && rest[0] == '\0' && flags & HURD_O_NOLINK)
     return HURD_ENOENT; /* the directory has no path */
   if (fd >= 0 && rest[0] == '\0')
-    return open_descriptor (fd, flags & ~LOOKUP_TO_SEND, port);
+    return open_descriptor (fd, flags, port);
   if (path_is_fd_folder (dirfd, path))
     return open_empty_folder (flags, port);
   return lookup_part (dirfd, path, strlen (path), flags, mode, port);

@@ -296,6 +296,9 @@ test_proc (void)
   check (has_line ("/proc/cpuinfo", "model name") && has_line ("/proc/meminfo", "MemFree:")
              && has_line ("/proc/uptime", ".") && has_line ("/proc/version", "Drove"),
          "proc-of-the-machine", "errno %d", errno);
+  check (error_of_open ("/proc/self/exe", O_CREAT | O_EXCL) == EEXIST
+             && error_of_open ("/proc/version", O_CREAT | O_EXCL) == EEXIST,
+         "proc-files-exist", "errno %d", errno);
   check (error_of_open ("/proc/nothing", O_RDONLY) == ENOENT, "proc-others", "errno %d", errno);
 }
 
