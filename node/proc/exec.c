@@ -350,9 +350,9 @@ S_exec_exec_paths (mach_port_t exec_port, mach_port_t file, mach_port_t old_task
       uncopy_startup (&startup);
       return error;
     }
-  /* Success: the new task has the rights in the arrays.  This server keeps the old task, and the
-     file or the identity that it has replaced.  The arrays of names are meant for an exec within
-     the old task, which does not exist here.  */
+  /* Success: the new task has the rights in the arrays.  If the file has replaced its identity
+     there, this server owns the identity, and otherwise the file.  The arrays of names are meant
+     for an exec within the old task, which does not exist here.  */
   drop_port (old_task);
   drop_port (port_count > HURD_INIT_PORT_FILE ? ports[HURD_INIT_PORT_FILE] : file);
   if (!argv_inline)
