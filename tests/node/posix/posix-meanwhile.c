@@ -505,20 +505,21 @@ move_directory (void *unused)
   for (;;)
     {
       usleep (20000);
-      if (rename ("/tmp/moving/a/here", "/tmp/moving/b/here") != 0)
-        rename ("/tmp/moving/b/here", "/tmp/moving/a/here");
+      if (rename ("/a/here", "/b/here") != 0)
+        rename ("/b/here", "/a/here");
     }
   return NULL;
 }
 
+/* The new root spares getcwd the directories that do not move.  */
 static int
 getcwd_beside_rename (void)
 {
   char path[32];
   pthread_t thread;
 
-  if (system ("mkdir -p /tmp/moving/a/here /tmp/moving/b") || chdir ("/tmp/moving/a/here")
-      || pthread_create (&thread, NULL, move_directory, NULL))
+  if (system ("mkdir -p /tmp/moving/a/here /tmp/moving/b") || chroot ("/tmp/moving")
+      || chdir ("/a/here") || pthread_create (&thread, NULL, move_directory, NULL))
     return 1;
   for (int i = 0; i < 1000; i++)
     if (!getcwd (path, sizeof path))
