@@ -11,6 +11,7 @@
 #include <semaphore.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/membarrier.h>
 #include <sys/resource.h>
@@ -21,13 +22,15 @@
 #include "silent.h"
 
 enum { FD = 9, PAUSE_US = 50000, LIMIT_S = 10, DISCARD_PORT = 9, EXEC_EXEC_PATHS = 30004 };
-enum { NEW_PORTS = 16, ROUNDS = 5, FORKS = 12, GSYNC_WAKE = 4205 };
+enum { NEW_PORTS = 16, ROUNDS = 5, FORKS = 12, GSYNC_WAKE = 4205, DIR_LOOKUP = 20018 };
+enum { MOVES = 7 }; /* getcwd walks to the root eight times at most */
 
 static const char *program;
 static sem_t asked, done;
 static void (*in_exec) (void);
 static __thread bool pauses, ends_at_unlock, ends_at_reference;
 static bool gives_way; /* a thread that frees a lock lets the waiter take it */
+static int moves_left; /* one follows each lookup */
 static mach_port_t new_ports[NEW_PORTS];
 
 /* If *WANTED, lets the thread in end_when_asked end.  New ports then take its names.  */
@@ -47,6 +50,17 @@ end_found_thread (bool *wanted)
     }
 }
 
+static void
+move_directory (void)
+{
+  int left = moves_left - 1;
+
+  moves_left = 0; /* rename makes lookups too */
+  if (rename ("/tmp/moving/a/here", "/tmp/moving/b/here") != 0)
+    rename ("/tmp/moving/b/here", "/tmp/moving/a/here");
+  moves_left = left;
+}
+
 typeof (mach_msg) __real_mach_msg, __wrap_mach_msg;
 typeof (mach_port_mod_refs) __real_mach_port_mod_refs, __wrap_mach_port_mod_refs;
 
@@ -60,11 +74,14 @@ __wrap_mach_msg (mach_msg_header_t *message, mach_msg_option_t option, mach_msg_
       sem_post (&asked);
       sem_wait (&done);
     }
+  bool looks_up = option & MACH_SEND_MSG && message->msgh_id == DIR_LOOKUP;
   bool wakes = option & MACH_SEND_MSG && message->msgh_id == GSYNC_WAKE;
   mach_msg_return_t result
       = __real_mach_msg (message, option, send_size, rcv_size, rcv_name, timeout, notify);
   if (wakes && gives_way)
     thread_switch (MACH_PORT_NULL, SWITCH_OPTION_WAIT, 1);
+  if (looks_up && moves_left > 0)
+    move_directory ();
   return result;
 }
 
@@ -499,32 +516,16 @@ test_growing_listing (int names)
   system ("rm -r /tmp/growing");
 }
 
-static void *
-move_directory (void *unused)
-{
-  for (;;)
-    {
-      usleep (20000);
-      if (rename ("/a/here", "/b/here") != 0)
-        rename ("/b/here", "/a/here");
-    }
-  return NULL;
-}
-
-/* The new root spares getcwd the directories that do not move.  */
+/* The directory leaves its parent each time that getcwd has looked that parent up.  */
 static int
 getcwd_beside_rename (void)
 {
   char path[32];
-  pthread_t thread;
 
-  if (system ("mkdir -p /tmp/moving/a/here /tmp/moving/b") || chroot ("/tmp/moving")
-      || chdir ("/a/here") || pthread_create (&thread, NULL, move_directory, NULL))
+  if (system ("mkdir -p /tmp/moving/a/here /tmp/moving/b") || chdir ("/tmp/moving/a/here"))
     return 1;
-  for (int i = 0; i < 1000; i++)
-    if (!getcwd (path, sizeof path))
-      return 2;
-  return 0;
+  moves_left = MOVES;
+  return !getcwd (path, sizeof path) || moves_left > 0 || strcmp (path, "/tmp/moving/b/here");
 }
 
 int
