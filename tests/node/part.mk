@@ -12,6 +12,7 @@ $(B)/node/root/tests/posix-cold-pages: private node_test_flags := -Wl,--wrap=thr
 $(B)/node/root/tests/posix-events: private node_test_flags := -Wl,--wrap=mach_port_allocate
 $(B)/node/root/tests/posix-faults: private node_test_flags := -Wl,--wrap=task_set_special_port
 $(B)/node/root/tests/posix-job-control: private node_test_flags := -Wl,--wrap=proc_signal_ports,--wrap=proc_mark_stop
+$(B)/node/root/tests/posix-late-memory: private node_test_flags := -Wl,--wrap=pthread_create,--wrap=pthread_mutex_lock
 $(B)/node/root/tests/posix-locks: private node_test_flags := -Wl,--wrap=identity_of_server
 $(B)/node/root/tests/posix-meanwhile: private node_test_flags := -Wl,--wrap=mach_msg,--wrap=mach_port_mod_refs,--wrap=__tl_unlock \
 	-Wl,--wrap=_Fork,--wrap=thread_set_state

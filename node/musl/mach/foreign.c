@@ -9,7 +9,8 @@
    itself, and a watch thread looks at it every WATCH_TICK_MS. From the second look on, a thread
    that waits for a page is called back, and a new thread waits for that request's memory. For the
    next WARY_TICKS every request with memory gets such a thread at once. So slow pagers delay a
-   server only a little.
+   server only a little.  A kernel returns pages by the thousand, and a thread for each takes ten
+   times as long.  So messages for pagers get threads only after one of them was slow.
 
    A kernel's messages to a memory object must stay in their order, or the object would take the
    kernel's end for the end of its changes.  So such a message waits behind its kernel's earlier
@@ -453,6 +454,12 @@ may_have_to_wait (const mach_msg_header_t *request)
          && (is_out_of_turn (request) || posix_touch_next (request, &at, &memory));
 }
 
+static bool
+is_wary_of (const mach_msg_header_t *request)
+{
+  return is_for_pager (request) ? posix_watch.wary_of_kernels_ticks : posix_watch.wary_ticks;
+}
+
 /* Refuses REQUEST with ERROR, or takes its returned pages out.  True: the server still gets it.  */
 static bool
 refuse_or_empty (mach_msg_header_t *request, kern_return_t error)
@@ -479,7 +486,7 @@ fetch_request (mach_msg_header_t *request, mach_port_t port)
     }
   if (bytes_of (request) > REQUEST_BYTES_MAX || rights_of (request) > REQUEST_RIGHTS_MAX)
     return refuse_or_empty (request, KERN_RESOURCE_SHORTAGE);
-  if (!waits && !posix_watch.wary_ticks)
+  if (!waits && !is_wary_of (request))
     {
       if (posix_touch_run (&touch))
         return true;

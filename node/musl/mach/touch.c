@@ -2,7 +2,7 @@
 /* Touching memory that others provide, and the watch over the threads that do so.  */
 #include "mach/machine_bytes.h"
 #include "mach/memory.h"
-#include "touch.h"
+#include "request_contents.h"
 #include <time.h>
 #include <mach/gnumach.h>
 #include "guard.h"
@@ -66,8 +66,9 @@ posix_touch_may_call_back (const struct touch *touch)
 
   if (touch->called_back)
     return false;
-  return thread_info (touch->thread, THREAD_BASIC_INFO, (thread_info_t)&info, &count)
-         || info.run_state != TH_STATE_RUNNING;
+  bool waits = thread_info (touch->thread, THREAD_BASIC_INFO, (thread_info_t)&info, &count)
+               || info.run_state != TH_STATE_RUNNING;
+  return waits && !touch->has_ended;
 }
 
 /* Makes a thread return that waits in the kernel for a page. It is woken, touches the page again,
@@ -96,6 +97,7 @@ keep_watch (void *unused)
       nanosleep (&tick, NULL);
       pthread_mutex_lock (&posix_watch.lock);
       posix_watch.wary_ticks -= posix_watch.wary_ticks > 0;
+      posix_watch.wary_of_kernels_ticks -= posix_watch.wary_of_kernels_ticks > 0;
       for (struct touch *each = posix_watch.touches; each; each = each->next)
         if (each->maps)
           {
@@ -108,6 +110,8 @@ keep_watch (void *unused)
                  && posix_touch_may_call_back (each))
           {
             posix_watch.wary_ticks = WARY_TICKS;
+            if (each->request && is_for_pager (each->request))
+              posix_watch.wary_of_kernels_ticks = WARY_TICKS;
             posix_touch_call_back (each);
           }
       posix_requests_serve ();
@@ -158,6 +162,7 @@ begin (struct touch *touch)
 static void
 end (struct touch *touch)
 {
+  touch->has_ended = true;
   pthread_mutex_lock (&posix_watch.lock);
   *touch->link = touch->next;
   if (touch->next)

@@ -27,10 +27,11 @@ struct touch
   mach_port_t thread;
   mach_msg_header_t *request; /* whose memory is touched; if NULL, ALONE is touched */
   struct memory alone;
-  bool may_wait;       /* is not called back for being slow */
-  unsigned more_ticks; /* that it may take */
-  bool maps;           /* the thread touches nothing, but is in vm_map */
-  bool is_anonymous;   /* no program is the pager of the memory; only set with MAY_WAIT */
+  bool may_wait;          /* is not called back for being slow */
+  unsigned more_ticks;    /* that it may take */
+  bool maps;              /* the thread touches nothing, but is in vm_map */
+  bool is_anonymous;      /* no program is the pager of the memory; only set with MAY_WAIT */
+  _Atomic bool has_ended; /* the thread waits for the lock at most, and not for a page */
   bool called_back;
   bool no_room; /* the machine has too little memory for the request */
   unsigned ticks;
@@ -44,10 +45,12 @@ struct posix_watch
   pthread_cond_t wanted; /* wakes the watch */
   bool started, asleep;
   struct touch *touches;
-  struct waiting *requests; /* from the newest to the oldest */
-  unsigned threads;         /* that wait for the memory of requests */
-  unsigned rights;          /* in the bodies of these requests */
-  unsigned idle_ticks, wary_ticks, look_ticks;
+  struct waiting *requests;       /* from the newest to the oldest */
+  unsigned threads;               /* that wait for the memory of requests */
+  unsigned rights;                /* in the bodies of these requests */
+  unsigned wary_ticks;            /* are left since any thread was called back */
+  unsigned wary_of_kernels_ticks; /* the same, if it touched a message for a pager */
+  unsigned idle_ticks, look_ticks;
 };
 extern struct posix_watch posix_watch;
 
@@ -67,8 +70,8 @@ bool posix_touch_is_free (unsigned percent);
 bool posix_touch_is_available (unsigned percent, vm_size_t bytes);
 /* Touches the memory.  Returns whether all of it is this task's own now.  */
 bool posix_touch_run (struct touch *touch);
-/* Returns false if TOUCH was called back, or if its thread runs or waits for the processor.  The
-   lock is held.  */
+/* Returns false if TOUCH was called back or has ended, or if its thread runs or waits for the
+   processor.  The lock is held.  */
 bool posix_touch_may_call_back (const struct touch *touch);
 /* Makes a thread return that waits in the kernel for a page.  The lock is held.  */
 void posix_touch_call_back (struct touch *touch);

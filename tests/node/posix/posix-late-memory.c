@@ -23,32 +23,6 @@ new_file (off_t bytes)
   return fd;
 }
 
-/* After one slow request, the server puts all requests with memory aside for a while.  */
-static void
-test_end_of_mapping (void)
-{
-  enum { ROUNDS = 10, BYTES = 20 * PAGE };
-  static char wanted[BYTES], got[BYTES];
-  mach_port_t reply = silent_port (), control;
-  int target = new_file (0), kept = 0;
-  struct message answer;
-
-  memset (wanted, 'x', BYTES);
-  ask_write (getdport (target), map_silent (silent_port (), &control), PAGE, reply);
-  bool waits = !receive (reply, &answer, PUT_ASIDE_MS);
-  for (int round = 0; round < ROUNDS; round++)
-    {
-      int fd = new_file (BYTES);
-
-      munmap (memcpy (mmap (NULL, BYTES, PROT_WRITE, MAP_SHARED, fd, 0), wanted, BYTES), BYTES);
-      kept += pread (fd, got, BYTES, 0) == BYTES && memcmp (got, wanted, BYTES) == 0;
-      close (fd);
-    }
-  check (waits && kept == ROUNDS, "munmap keeps the changes beside a slow write", "%d of %d times",
-         kept, ROUNDS);
-  supply_zeroes (control);
-}
-
 /* ---- A kernel's page comes late, and another message follows it.  */
 
 struct late_return
@@ -105,6 +79,34 @@ return_late (void)
   return_page (late.object, late.control, map_silent (silent_port (), &late.page_control),
                MACH_PORT_NULL);
   return late;
+}
+
+/* After a late page, the server puts all requests with memory aside for a while.  */
+static void
+test_end_of_mapping (void)
+{
+  enum { ROUNDS = 10, BYTES = 20 * PAGE };
+  static char wanted[BYTES], got[BYTES];
+  mach_port_t reply = silent_port (), control;
+  int target = new_file (0), kept = 0;
+  struct message answer;
+
+  memset (wanted, 'x', BYTES);
+  ask_write (getdport (target), map_silent (silent_port (), &control), PAGE, reply);
+  struct late_return late = return_late ();
+  bool waits = !receive (reply, &answer, PUT_ASIDE_MS);
+  for (int round = 0; round < ROUNDS; round++)
+    {
+      int fd = new_file (BYTES);
+
+      munmap (memcpy (mmap (NULL, BYTES, PROT_WRITE, MAP_SHARED, fd, 0), wanted, BYTES), BYTES);
+      kept += pread (fd, got, BYTES, 0) == BYTES && memcmp (got, wanted, BYTES) == 0;
+      close (fd);
+    }
+  check (waits && kept == ROUNDS, "munmap keeps the changes beside a slow write", "%d of %d times",
+         kept, ROUNDS);
+  supply_zeroes (control);
+  supply_zeroes (late.page_control);
 }
 
 /* Sends the message ID behind a late page.  It has COUNT rights: the kernel's control port, and
@@ -271,6 +273,85 @@ test_many_writes (void)
          "each of many writes from slow memory happens once", "%d failed, errno %d", failed, error);
 }
 
+/* ---- Memory that is there at once costs no thread.  This program is the server here.  */
+
+static __thread int threads_started, locks_before_pause;
+
+typeof (pthread_create) __real_pthread_create, __wrap_pthread_create;
+typeof (pthread_mutex_lock) __real_pthread_mutex_lock, __wrap_pthread_mutex_lock;
+
+int
+__wrap_pthread_create (pthread_t *thread, const pthread_attr_t *attributes, void *(*run) (void *),
+                       void *argument)
+{
+  threads_started++;
+  return __real_pthread_create (thread, attributes, run, argument);
+}
+
+/* The pause stands for other threads that have the lock.  */
+int
+__wrap_pthread_mutex_lock (pthread_mutex_t *mutex)
+{
+  if (locks_before_pause > 0 && --locks_before_pause == 0)
+    usleep (PUT_ASIDE_MS * 1000);
+  return __real_pthread_mutex_lock (mutex);
+}
+
+/* Returns how many threads a server starts for the next request to PORT.  */
+static int
+threads_for_request (mach_port_t port)
+{
+  struct message request;
+
+  threads_started = 0;
+  if (!receive (port, &request, ANSWER_MS))
+    return -1;
+  if (mach_msg_request_is_here (&request.head, NULL))
+    mach_msg_destroy (&request.head);
+  return threads_started;
+}
+
+static int
+threads_for_write (const char *page)
+{
+  mach_port_t file = silent_port ();
+
+  ask_write (file, page, PAGE, silent_port ());
+  return threads_for_request (file);
+}
+
+static int
+threads_for_return (const char *page)
+{
+  mach_port_t object = silent_port ();
+
+  return_page (object, silent_port (), page, MACH_PORT_NULL);
+  return threads_for_request (object);
+}
+
+static void
+test_threads (void)
+{
+  char *page = mmap (NULL, PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  mach_port_t controls[2];
+
+  threads_for_write (page); /* starts the watch */
+  locks_before_pause = 2;   /* a touch takes the lock at its beginning and at its end */
+  mach_memory_claim (page, PAGE);
+  check (locks_before_pause == 0 && threads_for_write (page) == 0,
+         "a server that has only waited for its lock puts no request aside", "%d threads",
+         threads_started);
+  threads_for_write (map_silent (silent_port (), &controls[0]));
+  check (threads_for_write (page) == 1 && threads_for_return (page) == 0,
+         "after a slow write, writes get threads, but returned pages do not", "%d threads",
+         threads_started);
+  threads_for_return (map_silent (silent_port (), &controls[1]));
+  check (threads_for_return (page) == 1, "after a slow returned page, those get threads too",
+         "%d threads", threads_started);
+  supply_zeroes (controls[0]);
+  supply_zeroes (controls[1]);
+}
+
 int
 main (void)
 {
@@ -285,5 +366,6 @@ main (void)
   test_patience (PAGES_ARE_FOR_MANY, 0, 0, "nor does that question");
   test_busy_page ();
   test_many_writes ();
+  test_threads ();
   return check_result ("posix-late-memory");
 }
