@@ -85,7 +85,8 @@ test_small_disks (void)
 
   sprintf (command,
            "mkdir /tmp/disks && cd /tmp/disks && for i in $(seq 0 %d); do"
-           " settrans -ac $i /hurd/tmpfs 8M && head -c %d /dev/zero >$i/file || exit; done",
+           " settrans -ac $i /hurd/tmpfs 8M && dd if=/dev/zero of=$i/file bs=%d count=1 status=none"
+           " || exit; done",
            SMALL_DISKS - 1, WINDOW_BYTES);
   pid_t pid = system (command) == 0 ? fork () : -1;
   if (pid == 0)
