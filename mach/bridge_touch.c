@@ -4,7 +4,7 @@
 
    Nearly always the memory is there at once, so the receive thread touches it itself.  Another
    thread would cost more than all other work for a page.  If it takes long, another receive thread
-   starts, and for some time messages with a pager's memory go to the touchers.  So slow pagers
+   starts.  After any slow pager, messages with a pager's memory go to the touchers.  So slow pagers
    delay other messages by BRIDGE_TOUCH_US in each BRIDGE_WARY_US at most, or until a bridge_yield
    ends.  */
 #include "mach/bridge_internal.h"
@@ -317,8 +317,11 @@ touch_here (struct bridge *bridge, struct proxy *proxy, mach_msg_header_t *messa
   bridge->touch = &touch;
   bridge_leave (bridge);
   good = resident_touch (message);
+  bool is_late = bridge_now () - touch.since > BRIDGE_LATE_US && !resident_is_anonymous (message);
   bridge_enter (bridge);
   ours = bridge->touch == &touch;
+  if (is_late)
+    bridge->wary_until = bridge_now () + BRIDGE_WARY_US;
   if (ours)
     bridge->touch = NULL;
   else

@@ -48,8 +48,9 @@
 #define BRIDGE_TOUCHED_RIGHTS_SPARE 1024 /* of the next limit, for ordinary messages only */
 #define BRIDGE_TOUCHED_RIGHTS_MAX 8192   /* most rights in all of these messages together */
 #define BRIDGE_TOUCH_US 30000            /* how long the receive thread itself waits */
-#define BRIDGE_WARY_US 10000000 /* if that was too short, it waits for no memory for so long */
-#define BRIDGE_STRANDED_MAX 8   /* nor while so many former receive threads still wait */
+#define BRIDGE_LATE_US 5000              /* a pager that makes it wait longer is slow */
+#define BRIDGE_WARY_US 10000000          /* after a slow pager, it waits for no pager for so long */
+#define BRIDGE_STRANDED_MAX 8            /* nor while so many former receive threads still wait */
 #define RESIDENT_SHORT_BYTES (128u << 10) /* memory up to this size is always copied */
 #define ANONYMOUS_LOOKS_MAX 16            /* regions and objects of anonymous memory */
 

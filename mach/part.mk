@@ -11,11 +11,12 @@ $(B)/host/tests/mach_pool-threads: tests/mach/test_pool.c mach/pool.c mach/pool.
 	@mkdir -p $(@D)
 	$(CC) $(MACH_TEST_CFLAGS) $(TSAN) -o $@ $(filter %.c,$^) -lcmocka -lpthread
 
-# Calls that the test never reaches stay unresolved.
-$(B)/host/tests/mach_bridge_receive: tests/mach/test_bridge_receive.c mach/bridge_receive.c mach/take.c mach/map.c \
+# Each of these tests includes its subject's source. Calls that the test never reaches stay unresolved.
+$(B)/host/tests/mach_bridge_receive $(B)/host/tests/mach_bridge_touch: \
+		$(B)/host/tests/mach_%: tests/mach/test_%.c mach/%.c mach/take.c mach/map.c \
 		$(wildcard core/base/*.c core/wire/*.c core/*/*.h mach/*.h) $(MIG_READY) mach/part.mk
 	@mkdir -p $(@D)
 	$(CC) $(STD) -O1 -I$(top) $(SAN) $(fuzz_mach_flags) -no-pie -Wl,--unresolved-symbols=ignore-all \
-		-o $@ $(filter-out mach/bridge_receive.c,$(filter %.c,$^)) -lcmocka
+		-o $@ $(filter-out mach/$*.c,$(filter %.c,$^)) -lcmocka
 
-host-tests: $(addprefix $(B)/host/tests/mach_,pool ranges unread walks watches workers pool-threads bridge_receive)
+host-tests: $(addprefix $(B)/host/tests/mach_,pool ranges unread walks watches workers pool-threads bridge_receive bridge_touch)
