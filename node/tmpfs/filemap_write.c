@@ -4,6 +4,7 @@
 
 #include <hurd/pager_extra.h>
 #include <hurd_abi.h>
+#include <sys/param.h>
 
 #include "pager.h"
 
@@ -49,8 +50,9 @@ copy_to_object (struct pager *pager, mach_port_t object, uint64_t offset, const 
     }
 }
 
-/* Writes DATA to the memory object, so that all kernels see it.  WAITS.  */
-static error_t
+/* Writes DATA to the memory object, so that all kernels see it.  Returns how many bytes the object
+   took.  WAITS.  */
+static size_t
 copy_in (struct user_pager_info *map, uint64_t offset, const void *data, size_t bytes)
 {
   if (!bytes)
@@ -58,7 +60,7 @@ copy_in (struct user_pager_info *map, uint64_t offset, const void *data, size_t 
   map->writable = true;
   mach_port_t object = filemap_send_right (map, true);
   if (object == MACH_PORT_NULL)
-    return HURD_EIO;
+    return 0;
   server_unlock ();
   size_t done = copy_to_object (map->pager, object, offset, data, bytes);
   /* A changed page sets the file's times when it comes back, so it must come back now.  */
@@ -66,7 +68,7 @@ copy_in (struct user_pager_info *map, uint64_t offset, const void *data, size_t 
     pager_sync_some (map->pager, offset, done, TRUE);
   server_lock ();
   mach_port_deallocate (mach_task_self (), object);
-  return done == bytes ? 0 : HURD_EIO;
+  return done;
 }
 
 /* Zeroes the last page behind FROM, at most up to TO.  FROM is the end of the file, or will be.
@@ -74,11 +76,11 @@ copy_in (struct user_pager_info *map, uint64_t offset, const void *data, size_t 
 static error_t
 clear_behind (struct user_pager_info *map, uint64_t from, uint64_t to)
 {
-  uint64_t end = page_end (from);
   /* Kernels cannot write to a hole, so it is zero already.  A write would need a new page.  */
-  if (!file_pages_exist (&map->node->pages, from))
+  if (to <= from || !file_pages_exist (&map->node->pages, from))
     return 0;
-  return to > from ? copy_in (map, from, zeros, (size_t)((to < end ? to : end) - from)) : 0;
+  size_t bytes = (size_t)(MIN (to, page_end (from)) - from);
+  return copy_in (map, from, zeros, bytes) == bytes ? 0 : HURD_EIO;
 }
 
 /* Takes the pages behind SIZE from the kernels, after the file had OLD_SIZE.  WAITS.  */
@@ -122,20 +124,21 @@ filemap_write (struct user_pager_info *map, struct node *node, uint64_t offset, 
   /* The file gets its size and its pages before kernels see the new data.  */
   if (!error)
     error = hurd_from_errno (node_reserve (&server.store, node, offset, bytes, &bytes));
-  if (!error)
-    error = copy_in (map, offset, data, bytes);
-  if (!error)
-    *written = bytes;
-  else if (node->size > old_size)
+  size_t done = error ? 0 : copy_in (map, offset, data, bytes);
+  /* Overwritten bytes cannot be had back, so they count.  A broken append is taken back whole.  */
+  if (!error && done < bytes && (done == 0 || offset >= old_size))
+    error = HURD_EIO;
+  *written = error ? 0 : done;
+  uint64_t reserved = node->size, size = *written ? MAX (old_size, offset + done) : old_size;
+  if (reserved > size)
     {
-      uint64_t size = node->size;
-      node_set_size (&server.store, node, old_size);
-      flush_behind (map, old_size, size);
+      node_set_size (&server.store, node, size);
+      flush_behind (map, size, reserved);
     }
   map->hides_end = false;
   /* A watcher that has looked after the earlier notices has seen the old size.  */
   if (node->size > old_size)
-    node_written (&server.store, node, offset, bytes, true);
+    node_written (&server.store, node, offset, done, true);
   release_waits (map);
   return error;
 }

@@ -26,9 +26,9 @@ item (unsigned name, uint64_t value)
   };
 }
 
-/* Poses as a kernel that gets the first page of OBJECT with ACCESS.  Returns its control port.  */
+/* Poses as a kernel that gets OBJECT's page at OFFSET with ACCESS.  Returns its control port.  */
 static inline mach_port_t
-take_first_page (mach_port_t object, vm_prot_t access)
+take_page (mach_port_t object, vm_offset_t offset, vm_prot_t access)
 {
   mach_port_t control = silent_port ();
   struct message answer;
@@ -47,11 +47,17 @@ take_first_page (mach_port_t object, vm_prot_t access)
   mach_msg (&request.head, MACH_SEND_MSG, sizeof request - sizeof (struct item), 0, 0, 0, 0);
   receive (control, &answer, SILENT_LIMIT_MS);
   request.head.msgh_id = ID_MEMORY_OBJECT_DATA_REQUEST;
-  request.items[1] = item (MACH_MSG_TYPE_INTEGER_64, 0);
+  request.items[1] = item (MACH_MSG_TYPE_INTEGER_64, offset);
   request.items[3] = item (MACH_MSG_TYPE_INTEGER_32, access);
   mach_msg (&request.head, MACH_SEND_MSG, sizeof request, 0, 0, 0, 0);
   receive (control, &answer, SILENT_LIMIT_MS);
   return control;
+}
+
+static inline mach_port_t
+take_first_page (mach_port_t object, vm_prot_t access)
+{
+  return take_page (object, 0, access);
 }
 
 #endif

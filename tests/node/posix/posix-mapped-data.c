@@ -223,6 +223,24 @@ test_lost_page (void)
          "errno %d", errno);
 }
 
+static void
+test_write_up_to_lost_page (void)
+{
+  static char data[3 * PAGE];
+  int fd = new_file ();
+  char *at = mmap (NULL, 2 * PAGE, READ_WRITE, MAP_SHARED, fd, 0);
+  off_t size = lseek (fd, 0, SEEK_END);
+  mach_port_t object;
+
+  at[0] = 'm';
+  io_map (getdport (fd), &object, &object);
+  mach_port_destroy (mach_task_self (), take_page (object, PAGE, VM_PROT_DEFAULT));
+  ssize_t written = pwrite (fd, memset (data, 'w', sizeof data), sizeof data, 0);
+  check (written == PAGE && at[0] == 'w' && lseek (fd, 0, SEEK_END) == size,
+         "a write that meets a lost page counts the bytes before it", "%zd written, byte %d",
+         written, at[0]);
+}
+
 /* Poses as the server of FILE.  It answers io_map, and is lost at the next request.  */
 static void *
 serve_until_lost (void *file)
@@ -487,6 +505,7 @@ main (int argc, char **argv)
   test_times_stay ();
   test_confirmed_times ();
   test_lost_page ();
+  test_write_up_to_lost_page ();
   test_loss_during_mmap ();
   test_size_follows_data ();
   test_allocation_during_append ();
