@@ -81,11 +81,17 @@ open_again (mach_port_t port, int flags, mach_port_t *result)
   return error;
 }
 
+static bool
+is_exclusive (int flags)
+{
+  return flags & HURD_O_CREAT && flags & HURD_O_EXCL;
+}
+
 /* Like open_again, for a file that the C library has found by itself.  */
 static int
 open_existing (mach_port_t port, int flags, mach_port_t *result)
 {
-  if (!(flags & HURD_O_CREAT && flags & HURD_O_EXCL))
+  if (!is_exclusive (flags))
     return open_again (port, flags & ~LOOKUP_TO_SEND, result);
   drop_port (port);
   return HURD_EEXIST;
@@ -440,6 +446,15 @@ check_path (const char *path)
   return strnlen (path, PATH_MAX) == PATH_MAX ? HURD_ENAMETOOLONG : 0;
 }
 
+/* Opens the PATH that /proc/PID/exe leads to.  Nothing is created if the program was removed.  */
+static int
+open_program (const char *path, int flags, mach_port_t *port)
+{
+  if (is_exclusive (flags))
+    return HURD_EEXIST;
+  return lookup_part (AT_FDCWD, path, strlen (path), flags & ~HURD_O_CREAT, 0, port);
+}
+
 /* Not inline, because most lookups do not need this stack.  */
 static int __attribute__ ((noinline))
 open_in_proc (const char *path, int flags, mach_port_t *port)
@@ -456,8 +471,15 @@ open_in_proc (const char *path, int flags, mach_port_t *port)
     return open_existing (*port, flags, port);
   error = proc_program_path (path, program);
   if (error != HURD_ENOENT)
-    return error ? error : lookup_part (AT_FDCWD, program, strlen (program), flags, 0, port);
-  error = flags & HURD_O_WRITE ? HURD_ENOENT : proc_file_make (path, port);
+    return error ? error : open_program (program, flags, port);
+  if (flags & HURD_O_WRITE && strcmp (path, PROC_MOUNTS) == 0)
+    return HURD_ENOENT; /* settrans writes the real file */
+  error = proc_file_make (path, port);
+  if (error == 0 && flags & HURD_O_WRITE && !is_exclusive (flags))
+    {
+      drop_port (*port);
+      return HURD_EACCES;
+    }
   return error ? error : open_existing (*port, flags, port);
 }
 

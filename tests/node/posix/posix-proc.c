@@ -68,6 +68,11 @@ test_proc (void)
   check (error_of_open ("/proc/self/exe", O_CREAT | O_EXCL) == EEXIST
              && error_of_open ("/proc/version", O_CREAT | O_EXCL) == EEXIST,
          "proc-files-exist", "errno %d", errno);
+  check (error_of_open ("/proc/version", O_WRONLY | O_CREAT | O_EXCL) == EEXIST
+             && error_of_open ("/proc/self/status", O_RDWR | O_CREAT | O_EXCL) == EEXIST,
+         "... also-for-a-writer", "errno %d", errno);
+  check (error_of_open ("/proc/version", O_WRONLY | O_CREAT) == EACCES, "... cannot-be-written",
+         "errno %d", errno);
   check (error_of_open ("/proc/nothing", O_RDONLY) == ENOENT, "proc-others", "errno %d", errno);
 }
 
@@ -97,7 +102,7 @@ test_links_to_proc (void)
 }
 
 /* Replaces the name of this program by a link to the program.  Returns 0 if the lookup fails in
-   another process, which knows only that name.  */
+   another process, which knows only that name.  O_CREAT must not make a file of that name either.  */
 static int
 follow_circle (void)
 {
@@ -106,8 +111,8 @@ follow_circle (void)
 
   snprintf (program, sizeof program, "/proc/%d/exe", getpid ());
   if (fork () == 0)
-    _exit (unlink ("circle") || symlink (program, "circle")
-           || error_of_open (program, O_RDONLY) != ENOENT
+    _exit (unlink ("circle") || error_of_open (program, O_CREAT) != ENOENT
+           || symlink (program, "circle") || error_of_open (program, O_RDONLY) != ENOENT
            || error_of_open ("circle", O_RDONLY) != ENOENT);
   wait (&status);
   return status != 0;
