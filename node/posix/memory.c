@@ -23,6 +23,8 @@
 #define ADDRESS_END (1ul << 47) /* of a task's address space */
 #define APART_BYTES_MIN (64ul << 10)
 #define APART_BYTES_MAX (1ul << 36) /* the address space may have no aligned room for more */
+#define PROT_SEM 8                  /* has no effect on Linux either */
+#define KNOWN_PROTECTIONS (PROT_READ | PROT_WRITE | PROT_EXEC | PROT_SEM | PROT_GROWSDOWN)
 
 /* Converts mmap's protection.  The processor can write or execute only what it can read.  */
 static vm_prot_t
@@ -263,7 +265,7 @@ sys_munmap (void *address, size_t length)
 long
 sys_mprotect (void *address, size_t length, int prot)
 {
-  if ((unsigned long)address & (POSIX_PAGE_SIZE - 1))
+  if ((unsigned long)address & (POSIX_PAGE_SIZE - 1) || prot & ~KNOWN_PROTECTIONS)
     return -EINVAL;
   if (!is_mapped ((vm_address_t)address, length)) /* the kernel skips holes */
     return -ENOMEM;

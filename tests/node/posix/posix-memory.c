@@ -102,6 +102,7 @@ test_huge_ranges (void)
 
 #define REFUSED(call, error) check ((long)(call) == -1 && errno == error, #call, "errno %d", errno)
   REFUSED (syscall (SYS_mprotect, at, SIZE_MAX, PROT_NONE), ENOMEM); /* musl would round it to 0 */
+  REFUSED (mprotect (at, PAGE, PROT_READ | 0x100), EINVAL);
   REFUSED (msync (at, SIZE_MAX, MS_SYNC), ENOMEM);
   REFUSED (mincore (at, SIZE_MAX, &resident), ENOMEM);
   REFUSED (madvise (at, SIZE_MAX, MADV_NORMAL), EINVAL);
