@@ -102,7 +102,7 @@ test_links_to_proc (void)
 }
 
 /* Replaces the name of this program by a link to the program.  Returns 0 if the lookup fails in
-   another process, which knows only that name.  O_CREAT must not make a file of that name either.  */
+   another process, which knows only that name.  O_CREAT must not make that file anew.  */
 static int
 follow_circle (void)
 {
