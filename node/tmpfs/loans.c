@@ -122,8 +122,11 @@ S_promise_write (open_t file, mach_port_t reply, mach_msg_type_name_t reply_type
   heap.max -= excess;
   if (written)
     date_back (open_node (file), age_us);
-  if (error || written < bytes)
-    return error ? error : HURD_ENOSPC;
+  /* A loan has its room, so its short write to a mapped file has met a lost page.  */
+  if (!error && written < bytes)
+    error = was_lent && open_node (file)->filemap ? HURD_EIO : HURD_ENOSPC;
+  if (error)
+    return error;
   if (description->lent_stamp == old_stamp)
     description->lent_stamp = 0;
   lend (file, again ? cache_number_of (number) : 0, node, stamp, lease_us, room_bytes, end);
