@@ -6,7 +6,7 @@
    thread would cost more than all other work for a page.  If it takes long, another receive thread
    starts.  After any slow pager, messages with a pager's memory go to the touchers.  So slow pagers
    delay other messages by BRIDGE_TOUCH_US in each BRIDGE_WARY_US at most, or until a bridge_yield
-   ends.  */
+   ends.  A pager that takes less than BRIDGE_LATE_US for each message does not count as slow.  */
 #include "mach/bridge_internal.h"
 
 #include "mach/kernel_object.h"

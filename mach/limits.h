@@ -38,19 +38,19 @@
 #define FORWARDED_RIGHTS_MAX BRIDGE_PEER_ASKING_RIGHTS_MAX
 
 /* Messages whose out-of-line memory may wait for a pager.  */
-#define BRIDGE_TOUCHERS_MAX 512          /* threads that wait for such memory */
-#define BRIDGE_PREPARERS_MAX 512         /* further ones, for messages that need no pager */
-#define BRIDGE_TOUCHER_US 10000000       /* how long a toucher may hold up others */
-#define BRIDGE_TOUCHER_LOOK_US 1000000   /* interval between looks for others, after that */
-#define BRIDGE_MEMORY_US 500000          /* how long one may hold up a memory object */
-#define BRIDGE_ANONYMOUS_LOOKS_MAX 3     /* further looks before anonymous memory is given up */
-#define BRIDGE_TOUCHED_RIGHTS_FEW 16     /* an ordinary message has no more */
-#define BRIDGE_TOUCHED_RIGHTS_SPARE 1024 /* of the next limit, for ordinary messages only */
-#define BRIDGE_TOUCHED_RIGHTS_MAX 8192   /* most rights in all of these messages together */
-#define BRIDGE_TOUCH_US 30000            /* how long the receive thread itself waits */
-#define BRIDGE_LATE_US 5000              /* a pager that makes it wait longer is slow */
-#define BRIDGE_WARY_US 10000000          /* after a slow pager, it waits for no pager for so long */
-#define BRIDGE_STRANDED_MAX 8            /* nor while so many former receive threads still wait */
+#define BRIDGE_TOUCHERS_MAX 512           /* threads that wait for such memory */
+#define BRIDGE_PREPARERS_MAX 512          /* further ones, for messages that need no pager */
+#define BRIDGE_TOUCHER_US 10000000        /* how long a toucher may hold up others */
+#define BRIDGE_TOUCHER_LOOK_US 1000000    /* interval between looks for others, after that */
+#define BRIDGE_MEMORY_US 500000           /* how long one may hold up a memory object */
+#define BRIDGE_ANONYMOUS_LOOKS_MAX 3      /* further looks before anonymous memory is given up */
+#define BRIDGE_TOUCHED_RIGHTS_FEW 16      /* an ordinary message has no more */
+#define BRIDGE_TOUCHED_RIGHTS_SPARE 1024  /* of the next limit, for ordinary messages only */
+#define BRIDGE_TOUCHED_RIGHTS_MAX 8192    /* most rights in all of these messages together */
+#define BRIDGE_TOUCH_US 30000             /* how long the receive thread itself waits */
+#define BRIDGE_LATE_US 5000               /* a pager that takes longer is slow */
+#define BRIDGE_WARY_US 10000000           /* after a slow pager, touchers wait for all pagers */
+#define BRIDGE_STRANDED_MAX 8             /* also while so many former receive threads wait */
 #define RESIDENT_SHORT_BYTES (128u << 10) /* memory up to this size is always copied */
 #define ANONYMOUS_LOOKS_MAX 16            /* regions and objects of anonymous memory */
 

@@ -473,7 +473,7 @@ open_in_proc (const char *path, int flags, mach_port_t *port)
   if (error != HURD_ENOENT)
     return error ? error : open_program (program, flags, port);
   if (flags & HURD_O_WRITE && strcmp (path, PROC_MOUNTS) == 0)
-    return HURD_ENOENT; /* settrans writes the real file */
+    return HURD_ENOENT; /* the caller then opens the real file, which settrans writes */
   error = proc_file_make (path, port);
   if (error == 0 && flags & HURD_O_WRITE && !is_exclusive (flags))
     {

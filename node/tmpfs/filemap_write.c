@@ -125,7 +125,7 @@ filemap_write (struct user_pager_info *map, struct node *node, uint64_t offset, 
   if (!error)
     error = hurd_from_errno (node_reserve (&server.store, node, offset, bytes, &bytes));
   size_t done = error ? 0 : copy_in (map, offset, data, bytes);
-  /* Overwritten bytes cannot be had back, so they count.  A broken append is taken back whole.  */
+  /* The write reports overwritten bytes, which it cannot restore.  A broken append is undone.  */
   if (!error && done < bytes && (done == 0 || offset >= old_size))
     error = HURD_EIO;
   *written = error ? 0 : done;

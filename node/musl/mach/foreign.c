@@ -8,9 +8,9 @@
    Nearly always the pages are there at once. So the thread that received the request touches them
    itself, and a watch thread looks at it every WATCH_TICK_MS. From the second look on, a thread
    that waits for a page is called back, and a new thread waits for that request's memory. For the
-   next WARY_TICKS every request with memory gets such a thread at once. So slow pagers delay a
-   server only a little.  A kernel returns pages by the thousand, and a thread for each takes ten
-   times as long.  So messages for pagers get threads only after one of them was slow.
+   next WARY_TICKS, requests with memory get such a thread at once.  Messages for pagers get one
+   only if the slow request was for a pager too.  That is because a kernel returns pages by the
+   thousand, and a thread for each takes ten times as long.
 
    A kernel's messages to a memory object must stay in their order, or the object would take the
    kernel's end for the end of its changes.  So such a message waits behind its kernel's earlier

@@ -48,8 +48,8 @@ struct posix_watch
   struct waiting *requests;       /* from the newest to the oldest */
   unsigned threads;               /* that wait for the memory of requests */
   unsigned rights;                /* in the bodies of these requests */
-  unsigned wary_ticks;            /* are left since any thread was called back */
-  unsigned wary_of_kernels_ticks; /* the same, if it touched a message for a pager */
+  unsigned wary_ticks;            /* for so long, requests with memory get threads at once */
+  unsigned wary_of_kernels_ticks; /* the same for messages to pagers */
   unsigned idle_ticks, look_ticks;
 };
 extern struct posix_watch posix_watch;
