@@ -225,7 +225,8 @@ node_tests()
 }
 
 # These scenarios do much work within time limits. No other scenario runs beside them.
-lone_scenarios='traced-tests dirty-pages rights relayed-mmap overload spread on on-limits unread'
+lone_scenarios='traced-tests dirty-pages rights libpager relayed-mmap overload spread on on-limits'
+lone_scenarios+=' unread'
 # These mostly wait for timeouts. A third lane runs them, although there may be only two processors.
 waiting_scenarios='liar names demo-under-faults restart-same-key link-cut kill-in-copy bad-config late lost-data'
 
