@@ -91,9 +91,12 @@ test_joining (void)
   check (is_good, "a process that has just joined the group stops", "it runs on");
 }
 
+/* The kernel can run the parent only after the child's exec, in all usual rounds.  The parent then
+   rests, which raises its priority, and tries again.  */
 static void
 test_stop_during_exec (void)
 {
+  enum { USUAL_ROUNDS = 4 * ROUNDS, FURTHER_ROUNDS = 30 };
   pid_t leader = fork ();
   int joined[2], members = 0;
   bool is_good = pipe (joined) == 0;
@@ -101,8 +104,10 @@ test_stop_during_exec (void)
   while (leader == 0)
     pause ();
   setpgid (leader, leader);
-  for (int round = 0; is_good && round < 4 * ROUNDS; round++)
+  for (int round = 0; is_good && round < USUAL_ROUNDS + (members ? 0 : FURTHER_ROUNDS); round++)
     {
+      if (round >= USUAL_ROUNDS)
+        sleep (1);
       pid_t child = fork ();
 
       if (child == 0)
@@ -131,9 +136,9 @@ main (int argc, char **argv)
   if (argc > 1)
     return setsid () < 0 || (strcmp (argv[1], "stay") == 0 && pause ());
   alarm (110);
+  test_stop_during_exec ();
   test_leaving (false, "a group's stop does not keep a process that has left the group");
   test_leaving (true, "... nor do two stops during an exec");
   test_joining ();
-  test_stop_during_exec ();
   return check_result ("posix-group-changes");
 }
