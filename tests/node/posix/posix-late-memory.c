@@ -335,19 +335,24 @@ test_threads (void)
   char *page = mmap (NULL, PAGE, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
   mach_port_t controls[2];
 
-  threads_for_write (page); /* starts the watch */
-  locks_before_pause = 2;   /* a touch takes the lock at its beginning and at its end */
+  /* The first touch starts the watch.  It can also be slow, because its code is not yet mapped.  */
+  for (int ms = 0; ms < ANSWER_MS && threads_for_write (page) != 0; ms += PUT_ASIDE_MS)
+    usleep (PUT_ASIDE_MS * 1000);
+  locks_before_pause = 2; /* a touch takes the lock at its beginning and at its end */
   mach_memory_claim (page, PAGE);
-  check (locks_before_pause == 0 && threads_for_write (page) == 0,
-         "a server that has only waited for its lock puts no request aside", "%d threads",
-         threads_started);
+  bool has_paused = locks_before_pause == 0;
+  int writes = threads_for_write (page);
+  check (has_paused && writes == 0,
+         "a server that has only waited for its lock puts no request aside", "%d threads", writes);
   threads_for_write (map_silent (silent_port (), &controls[0]));
-  check (threads_for_write (page) == 1 && threads_for_return (page) == 0,
-         "after a slow write, writes get threads, but returned pages do not", "%d threads",
-         threads_started);
+  writes = threads_for_write (page);
+  int returns = threads_for_return (page);
+  check (writes == 1 && returns == 0,
+         "after a slow write, writes get threads, but returned pages do not", "%d and %d threads",
+         writes, returns);
   threads_for_return (map_silent (silent_port (), &controls[1]));
-  check (threads_for_return (page) == 1, "after a slow returned page, those get threads too",
-         "%d threads", threads_started);
+  returns = threads_for_return (page);
+  check (returns == 1, "after a slow returned page, those get threads too", "%d threads", returns);
   supply_zeroes (controls[0]);
   supply_zeroes (controls[1]);
 }
