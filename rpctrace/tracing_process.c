@@ -179,6 +179,7 @@ attach (struct tracing *tracing, int pid)
     return fail ("process %d is rpctrace itself; name another one", pid);
   if (has_other_home (pid))
     return fail ("process %d has another home node; log in there to trace it", pid);
+  make_program_resident ();
   if (proc_pid2proc (getproc (), pid, &tracing->process) == 0)
     know_process (tracing, tracing->process);
   if (tracing->known_process == NULL || !attach_task (tracing, pid, &result))
@@ -236,7 +237,6 @@ begin (struct tracing *tracing, const struct options *options, int pid, int go)
     return fail ("there are no ports or threads left; end some programs and try again");
   lines_tell_loss (tracing->lines, stop, tracing);
   know_root (tracing);
-  make_program_resident ();
   return options->pid != 0 ? attach (tracing, options->pid) : start_program (tracing, pid, go);
 }
 

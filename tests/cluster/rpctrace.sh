@@ -17,7 +17,7 @@ refuses() # TEXT PATTERN OPTIONS
 # Whether all processes of rpctrace have ended.
 no_tracers() { [ "$(on 1 'ps >/tmp/ps; grep -c "[r]pctrace " /tmp/ps' 2>&1)" = 0 ]; }
 
-# This check comes first, because earlier tracers can make it ten times slower. They free pages
+# This check comes first, because tracers that attach can make it ten times slower. They free pages
 # whose code QEMU has translated. If the kernel reuses such a page, QEMU checks each write to it.
 equal "waiting messages keep more references than the kernel counts" 'references: 48 intact, none left' \
 	"$(on 1 60 "rpctrace -o /tmp/o $t/rpctrace-references" 2>&1)"
