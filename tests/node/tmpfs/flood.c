@@ -11,6 +11,7 @@
 
 /* The users' lead lets some 15 requests go first, and more on a faster machine.  */
 enum { REQUESTS = 64, PIECE_BYTES = 1 << 20, PIECES = 16, ANSWER_MS = 30000, FLOODS_MS = 1500 };
+enum { FILL_MS = 50 };
 
 struct flood
 {
@@ -58,6 +59,7 @@ most_awaited (const struct flood *flood)
   return most;
 }
 
+/* A slow machine gets a shorter file, whose copy still takes long.  */
 static error_t
 fill (file_t file)
 {
@@ -65,7 +67,8 @@ fill (file_t file)
   vm_size_t written;
   error_t error = 0;
   memset (data, 'x', sizeof data);
-  for (int i = 0; i < PIECES && !error; i++)
+  long end_ms = now_ms () + FILL_MS;
+  for (int i = 0; i < PIECES && !error && (i == 0 || now_ms () < end_ms); i++)
     error = io_write (file, data, sizeof data, -1, &written);
   return error;
 }
