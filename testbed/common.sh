@@ -6,6 +6,8 @@
 B=build
 nodes_max=16
 process_end_s=5         # how long a process may take to end
+pause_min_us=50000      # between two tries of `within`
+pause_max_us=1000000
 
 say() { printf '%s\n' "$*"; }
 die() { printf '%s: %s\n' "${0##*/}" "$*" >&2; exit 1; }
@@ -28,14 +30,20 @@ pid_of() # PIDFILE
 	printf '%s\n' "$pid"
 }
 
-# Repeats a command until it succeeds. Fails after SECONDS.
+# Repeats a command until it succeeds. Fails after SECONDS. It pauses twice as long as a try takes,
+# because the tries take the processor from the work that they wait for.
 within() # SECONDS COMMAND...
 {
-	local end=$((${EPOCHREALTIME/./} + $1 * 1000000))
+	local began=${EPOCHREALTIME/./} end now pause
+	end=$((began + $1 * 1000000))
 	shift
 	until "$@"; do
-		[ "${EPOCHREALTIME/./}" -lt "$end" ] || return 1
-		sleep 0.05
+		now=${EPOCHREALTIME/./}
+		[ "$now" -lt "$end" ] || return 1
+		pause=$((2 * (now - began)))
+		pause=$((pause < pause_min_us ? pause_min_us : pause > pause_max_us ? pause_max_us : pause))
+		sleep "$((pause < end - now ? pause : end - now))e-6"
+		began=${EPOCHREALTIME/./}
 	done
 }
 
