@@ -228,12 +228,12 @@ node_tests()
 lone_scenarios='traced-tests dirty-pages rights libpager relayed-mmap overload spread on on-limits'
 lone_scenarios+=' unread'
 # These mostly wait for timeouts. A third lane runs them, although there may be only two processors.
-waiting_scenarios='liar names demo-under-faults restart-same-key link-cut kill-in-copy bad-config late lost-data'
+waiting_scenarios='names demo-under-faults restart-same-key link-cut kill-in-copy bad-config late lost-data'
 
 # Long scenarios come first. Otherwise the lanes would wait for one of them at the end.
 scenarios()
 {
-	basename -s .sh tests/cluster/{rpctrace*,cache,access,remote-exec,*}.sh |
+	basename -s .sh tests/cluster/{rpctrace*,cache,access,liar,remote-exec,*}.sh |
 		grep -vxE "${waiting_scenarios// /|}"
 	echo "$waiting_scenarios"
 }

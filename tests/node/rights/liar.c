@@ -51,6 +51,7 @@ static uint64_t file;                       /* the same for a file that it has o
 static uint64_t reply = UINT64_C (1) << 40; /* our handle for the next reply right */
 static uint64_t root_error;                 /* of the latest answer to a request for the root */
 static unsigned credited;                   /* messages that the peer has delivered */
+static uint64_t heard_us;                   /* when the peer's latest message came */
 
 /* Finds the right in an answer that contains one.  */
 static void
@@ -74,6 +75,7 @@ heard (struct link_event *event)
     down = event->down;
   if (event->kind != LINK_MESSAGE || zeros_unpack (&dr_heap, &event->message) != DR_OK)
     return;
+  heard_us = now ();
   bool is_control = frame_read (event->message->data, event->message->bytes, &frame);
   if (is_control && frame.type == FRAME_ROOT)
     {
@@ -344,12 +346,14 @@ ask_for_much (unsigned count, uint8_t answer)
     }
 }
 
-/* Receives datagrams, but gives its reply ports no credit.  */
+/* Receives datagrams, but gives its reply ports no credit.  The first answers need none, and the
+   peer is patient while they come.  */
 static void
 no_credit (unsigned count)
 {
   ask_for_much (count, WIRE_SEND);
-  go_on (NULL, NO_CREDIT_US);
+  while (!down && now () < heard_us + NO_CREDIT_US)
+    go_on (NULL, HEARD_US);
 }
 
 /* The same, for as long as the peer allows.  */
