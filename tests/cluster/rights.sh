@@ -34,7 +34,8 @@ run_rights() # LABEL LIMIT_S OPERANDS
 		"$(tail -n 1 "$scratch/rights"; echo "status $status")"
 }
 
-run_rights 'two and three nodes' $((240 + 2 * objects)) '/n1/box /n3/box'
+run_rights 'memory in messages' 240 '/n1/box /n3/box --memory'
+run_rights 'two and three nodes' $((240 + 2 * objects)) '/n1/box /n3/box --no-memory'
 cluster switch delay 30 >/dev/null
 run_rights 'a slow network' 60 '/n1/box /n3/box a_ring_between'
 cluster switch clear >/dev/null

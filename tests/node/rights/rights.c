@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* rights-test BOX [THIRD]: tests port rights between this node, the box of another node, and the
-   box of a third one. Prints "ok NAME" or "not ok NAME: why" for each test, and a summary.  */
+/* rights-test BOX [THIRD [CHOICE]]: tests port rights between this node, the box of another node,
+   and the box of a third one. Prints "ok NAME" or "not ok NAME: why" for each test, and a summary.
+   CHOICE is a part of the tests' names, --memory for those of memory.c, or --no-memory.  */
 #include "steps.h"
 
 #include <fcntl.h>
@@ -57,6 +58,14 @@ run_test (const struct test *test)
   return false;
 }
 
+static bool
+is_chosen (const struct test *list, const struct test *test, const char *choice)
+{
+  if (strcmp (choice, list == memory_tests ? "--memory" : "--no-memory") == 0)
+    return true;
+  return strstr (test->name, choice) != NULL;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -69,7 +78,7 @@ main (int argc, char **argv)
 
   if (argc < 2)
     {
-      fprintf (stderr, "usage: rights-test BOX [THIRD-BOX [TEST]]\n");
+      fprintf (stderr, "usage: rights-test BOX [THIRD-BOX [CHOICE]]\n");
       return 2;
     }
   setvbuf (stdout, NULL, _IOLBF, 0);
@@ -84,7 +93,7 @@ main (int argc, char **argv)
     for (const struct test *test = lists[list]; test->name != NULL; test++)
       {
         if ((test->needs_nodes && third == MACH_PORT_NULL) || (test->needs_memory && !is_large)
-            || (argc > 3 && strstr (test->name, argv[3]) == NULL))
+            || (argc > 3 && !is_chosen (lists[list], test, argv[3])))
           continue;
         if (run_test (test))
           passed++;
