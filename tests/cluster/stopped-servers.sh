@@ -4,9 +4,8 @@
 . "$(dirname "$0")/../../testbed/scenario.sh"
 boot 3 --join
 try='try() { name=$1; shift; timeout -s KILL 30 "$@" >/tmp/$name 2>&1; echo status $? >>/tmp/$name; }'
-# This comes first, because ps would wait for the stopped node.
-on 2 'settrans -ac /tmp/disk /hurd/tmpfs --max-bytes=1234567 &&
-	kill -STOP $(ps | awk "/max-bytes=123456[7]/ { print \$1 }")' || bail_out "node 2's translator is stopped"
+on 2 'settrans -ac /tmp/disk /hurd/tmpfs &&
+	kill -STOP $(pidof tmpfs | xargs -n 1 | sort -n | tail -n 1)' || bail_out "node 2's translator is stopped"
 # The waits of both nodes pass together.
 on 3 "$try"'; for pid in $(pidof netmsg); do [ $((pid / 100000)) != 3 ] || kill -STOP $pid; done
 	(try status netmsg status & try stop netmsg stop & try serve netmsg -s / & wait; echo >/tmp/tried) & true' ||
