@@ -162,25 +162,37 @@ claims_that_end_one_by_one (void **state)
   end ();
 }
 
-/* Each right has another home node, and each connection fails at once.  */
-static void
-rights_of_many_unknown_nodes (void **state)
+/* Lets each peer pass on as many rights as it can, from so many HOMES.  Each connection fails at
+   once.  Returns the processor time.  */
+static clock_t
+pass_on_from_unknown_nodes (uint32_t homes)
 {
   static struct desc slots[1 + WIRE_RIGHTS_MAX];
-  clock_t limit = clock () + 2 * CLOCKS_PER_SEC;
+  clock_t began = clock ();
   begin ((struct rights_budget){});
   for (uint32_t i = 1; i <= WIRE_RIGHTS_MAX; i++)
     {
+      uint32_t home = 1 + i % homes;
       slots[i] = passed_on (STRANGER, i);
-      memcpy (slots[i].at.home.bytes + RIGHTS_KEY_BYTES - sizeof i, &i, sizeof i);
+      memcpy (slots[i].at.home.bytes + RIGHTS_KEY_BYTES - sizeof home, &home, sizeof home);
     }
   for (enum peer peer = 0; peer < PEERS; peer++)
     {
       assert_int_equal (give_message (peer, slots, WIRE_RIGHTS_MAX, 0), DR_OK);
       assert_int_equal (node.sent[peer][FRAME_RELAY], WIRE_RIGHTS_MAX);
     }
-  assert_true (clock () < limit);
+  clock_t used = clock () - began;
   end ();
+  return used;
+}
+
+/* A failed connection does not search the claims to all other nodes.  */
+static void
+rights_of_many_unknown_nodes (void **state)
+{
+  enum { SLOWER = 8 };
+  clock_t usual = pass_on_from_unknown_nodes (1);
+  assert_in_range (pass_on_from_unknown_nodes (WIRE_RIGHTS_MAX), 0, SLOWER * usual);
 }
 
 /* Lets a local task send a message with BYTES of data to PROXY.  */
