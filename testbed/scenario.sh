@@ -14,6 +14,8 @@ run=${DROVE_RUN:-$B/run-test}
 # console, the shell and a slow machine may add.
 peer_timeout_s=10
 slack_s=2
+# A mount reports a silent node at any moment. On the console that would join a command's output.
+mount_log=/tmp/.mounts
 
 results=0 failures=0
 scratch=$(mktemp -d) || exit 1
@@ -73,7 +75,7 @@ describe_nodes()
 		echo "node $k, end of its console:"
 		tail -n 6 "$run/node$k/console.log" 2>/dev/null | tr -d '\r'
 		echo "node $k, netmsg status:"
-		on "$k" 10 'netmsg status -d' 2>&1
+		on "$k" 10 "[ ! -e $mount_log ] || tail -n 3 $mount_log; netmsg status -d" 2>&1
 	done
 	cluster switch stats 2>&1
 }
@@ -150,7 +152,8 @@ boot() # N [OPTION...]
 	done
 	check_consoles
 	cluster down >/dev/null 2>&1
-	cluster up "$@" "${inputs[@]}" --watch $$ >"$scratch/boot" 2>&1 || bail_out "the cluster boots" "$scratch/boot"
+	cluster up "$@" "${inputs[@]}" --mount-log "$mount_log" --watch $$ >"$scratch/boot" 2>&1 ||
+		bail_out "the cluster boots" "$scratch/boot"
 }
 
 # Boots N nodes. Node 1 has 16 MiB of random data as /srv/big, the same at each boot.

@@ -246,5 +246,5 @@ passes "node 1 dies, and the program on node 2 ends" within $((peer_timeout_s + 
 passes "... and the one on node 3" within $((slack_s + 2)) runs 3 0
 passes "no task is left" within $((slack_s + 2)) on 2 'flock -n /tmp/held true'
 equal "many signals to the dead node do not hide a living one" 0 "$(on 2 60 "(for i in \$(seq 40); do kill -0 100002 2>/dev/null & done
-	sleep 0.5; kill -0 $living; echo \$?; wait)" | grep -v '^netmsg: node1 ')" # the mount of node 1 reports on the console
+	sleep 0.5; kill -0 $living; echo \$?; wait)")"
 finish

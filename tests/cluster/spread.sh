@@ -111,8 +111,7 @@ passes "a make can be stopped while its job waits for a slot" within 10 make_is_
 on 1 'read pid </tmp/pid; kill -KILL -$pid'
 within 10 idle '0/2 0/2 0/2'
 
-# The mount complains on the console meanwhile.
-four_slots() { [ "$(on 1 'spread -n 2>>/tmp/warnings' | grep -v '^netmsg: node3 .*no answer')" = 4 ]; }
+four_slots() { [ "$(on 1 'spread -n 2>>/tmp/warnings')" = 4 ]; }
 # Node 1 fails to reach node 3, and loses the mount. Then node 3 greets node 1.
 on 3 'netmsg stop' && within 5 four_slots && on 1 'settrans -afg /n/node3' &&
 	on 3 'netmsg -s /; spread -n' >/dev/null || bail_out "node 3 has no mount"
