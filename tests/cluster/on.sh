@@ -73,8 +73,8 @@ equal "killed by a signal" 143 "$(on 1 'on node3 sleep 100 & sleep 2; kill $!; w
 passes "ps on any node shows where a program runs" on 1 60 'on node3 sleep 100 &
 	until on node2 ps >/tmp/ps; grep -E "[0-9] node3 +sleep 100" /tmp/ps; do sleep 0.2; done; kill $!'
 equal "... and does not call a node with 80 programs silent" 'listed 0' \
-	"$(on 1 60 'on node2 "for i in \$(seq 80); do sleep 99 & done; wait" &
-	until [ $(pidof sleep 2>/dev/null | wc -w) -ge 80 ]; do sleep 0.3; done; ps; killall sleep; wait' |
+	"$(on 1 60 'mkfifo /tmp/forked; on node2 "for i in \$(seq 80); do sleep 99 & done; echo >/tmp/forked; wait" &
+	read _ </tmp/forked; until [ $(pidof sleep 2>/dev/null | wc -w) -ge 80 ]; do sleep 0.3; done; ps; killall sleep; wait' |
 	awk '$7 == "node2" && $1 < 200000 { listed++ } /does not answer/ { silent++ }
 		END { print (listed >= 80 ? "listed" : "only " listed + 0), silent + 0 }')"
 
@@ -92,8 +92,8 @@ for kind in 'hold 20' 'hold try' 'take 20'; do
 	equal "... also to a process with another home ($kind)" 'Resource busy Previous owner died' \
 		"$(on 2 "$robust try; kill -9 $owner; while kill -0 $owner 2>/dev/null; do sleep 0.1; done; $robust $wait" | xargs)"
 done
-for group in queues locks; do
-	equal "a thread on another node gets its turn at busy semaphores and $group" 0 \
+for group in sysv queues locks; do
+	equal "a thread on another node gets its turn at busy objects ($group)" 0 \
 		"$(on 1 60 "t=/tests/cluster/turns; \$t keep $group | on node2 \$t ask $group; echo \$?" | xargs)"
 done
 equal "the turn of a dead thread ends" 0 \

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* turns keep GROUP | turns ask GROUP
 
-   `keep' makes one token of each kind in GROUP, which is `queues' or `locks'.  Two threads pass it
-   between them until the pipe is closed.  `ask' takes each token a few times.
+   `keep' makes one token of each kind in GROUP, which is `sysv', `queues' or `locks'.  Two threads
+   pass it between them until the pipe is closed.  `ask' takes each token a few times.
    It prints the kinds for which it waits in vain.  */
 #define _GNU_SOURCE
 #include <err.h>
@@ -190,10 +190,13 @@ ask (void *token)
 int
 main (int argc, char **argv)
 {
-  static struct token queues[] = {
+  static struct token sysv[] = {
     { "semop", open_set, lower_value, raise_value },
     { "msgrcv", open_sysv, receive_sysv, send_sysv },
     { "msgsnd", open_sysv, send_sysv, receive_sysv, true },
+    { NULL },
+  };
+  static struct token queues[] = {
     { "mq_receive", open_posix, receive_posix, send_posix },
     { "mq_send", open_posix, send_posix, receive_posix, true },
     { NULL },
@@ -206,9 +209,13 @@ main (int argc, char **argv)
     { "rwlock", open_locks, lock_rwlock, unlock_rwlock, true },
     { NULL },
   };
-  struct token *tokens = argc == 3 && strcmp (argv[2], "locks") == 0 ? locks : queues;
 
-  keeps = argc == 3 && strcmp (argv[1], "keep") == 0;
+  if (argc != 3)
+    errx (2, "usage: turns keep|ask GROUP");
+  struct token *tokens = !strcmp (argv[2], "sysv")     ? sysv
+                         : !strcmp (argv[2], "queues") ? queues
+                                                       : locks;
+  keeps = strcmp (argv[1], "keep") == 0;
   if (!keeps && getchar () == EOF)
     errx (1, "nobody keeps the tokens");
   for (struct token *token = tokens; token->name; token++)
