@@ -40,30 +40,25 @@ is_same_user (const struct restricted *restricted, const struct requester *reque
                 == 0;
 }
 
-/* Returns in *FILE the root of ENTRANCE with only the requester's access.  The root has the
-   access of the user that HOST assigns to this node.  Only an administrator here may use all of
-   it.  Another user gets no more than the same user has there.  */
-static kern_return_t
-restrict_root (struct entrance *entrance, const struct requester *requester, mach_port_t *file,
-               bool *is_new)
+mach_port_t
+entrance_known_root (const struct entrance *entrance, const struct requester *requester)
 {
-  struct restricted *user;
-  kern_return_t result;
+  if (requester->administrator)
+    return entrance->rooted;
+  for (size_t i = 0; i < USERS_KEPT; i++)
+    if (is_same_user (&entrance->users[i], requester) && is_alive (entrance->users[i].root))
+      return entrance->users[i].root;
+  return MACH_PORT_NULL;
+}
 
-  for (user = entrance->users; user < entrance->users + USERS_KEPT; user++)
-    if (is_same_user (user, requester) && is_alive (user->root))
-      {
-        *file = user->root;
-        return KERN_SUCCESS;
-      }
-  user = &entrance->users[entrance->users_made++ % USERS_KEPT];
+void
+entrance_keep_root (struct entrance *entrance, const struct requester *requester, mach_port_t file)
+{
+  struct restricted *user = &entrance->users[entrance->users_made++ % USERS_KEPT];
+
   drop (&user->root);
-  result = io_restrict_auth (entrance->rooted, file, requester->uids, requester->uid_count,
-                             requester->gids, requester->gid_count);
-  if (result != KERN_SUCCESS)
-    return result;
-  user->root = *file;
-  *is_new = true;
+  if (mach_port_mod_refs (mach_task_self (), file, MACH_PORT_RIGHT_SEND, 1) == KERN_SUCCESS)
+    user->root = file;
   user->uid_count = user->gid_count = UINT_MAX;
   if (requester->uid_count + requester->gid_count <= RESTRICTED_IDS_MAX)
     {
@@ -73,7 +68,6 @@ restrict_root (struct entrance *entrance, const struct requester *requester, mac
       memcpy (user->ids + requester->uid_count, requester->gids,
               requester->gid_count * sizeof (unsigned));
     }
-  return KERN_SUCCESS;
 }
 
 /* Tells whether the requester gets ROOT as it is.  A peer that reads as root keeps its mark
@@ -84,19 +78,18 @@ gets_whole_root (const struct requester *requester, mach_port_t root)
 {
   io_statbuf_t status;
 
-  return requester->administrator
-         || (requester->reads_as_root && io_stat (root, &status) == KERN_SUCCESS
-             && (uint32_t)status.st_fsid < WIRE_FSID_RANDOM);
+  return requester->reads_as_root && io_stat (root, &status) == KERN_SUCCESS
+         && (uint32_t)status.st_fsid < WIRE_FSID_RANDOM;
 }
 
 kern_return_t
-entrance_root (struct entrance *entrance, const struct requester *requester, mach_port_t *file,
-               bool *is_new)
+entrance_restrict (mach_port_t rooted, const struct requester *requester, mach_port_t *file)
 {
-  *file = entrance->rooted;
-  *is_new = false;
-  return gets_whole_root (requester, *file) ? KERN_SUCCESS
-                                            : restrict_root (entrance, requester, file, is_new);
+  *file = rooted;
+  if (gets_whole_root (requester, rooted))
+    return mach_port_mod_refs (mach_task_self (), rooted, MACH_PORT_RIGHT_SEND, 1);
+  return io_restrict_auth (rooted, file, requester->uids, requester->uid_count, requester->gids,
+                           requester->gid_count);
 }
 
 kern_return_t

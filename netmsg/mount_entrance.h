@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
-/* The ports that a mount gives to lookups.  The caller of each function holds the mount's lock.  */
+/* The ports that a mount gives to lookups.  The mount's lock protects each entrance.  */
 #ifndef NETMSG_MOUNT_ENTRANCE_H
 #define NETMSG_MOUNT_ENTRANCE_H
 
@@ -52,9 +52,19 @@ kern_return_t entrance_make_link (mach_port_t *realnode, const char *target);
 /* Makes OPENED send the lookup on to TARGET, an absolute path.  Drops OPENED's file.  */
 kern_return_t entrance_follow_link (const char *target, struct opened *opened);
 
-/* Returns in *FILE the root for REQUESTER, which ENTRANCE owns.  *IS_NEW tells whether this call
-   has made it.  An error is that of the root's server.  */
-kern_return_t entrance_root (struct entrance *entrance, const struct requester *requester,
-                             mach_port_t *file, bool *is_new);
+/* Returns the root for REQUESTER, which ENTRANCE owns, or MACH_PORT_NULL if it has none yet.  The
+   whole root has the access of the user that the host assigns to this node.  Only an administrator
+   here may use all of it.  */
+mach_port_t entrance_known_root (const struct entrance *entrance,
+                                 const struct requester *requester);
+
+/* Asks the server of ROOTED, which stays the caller's, for no more access than REQUESTER has there.
+   *FILE is then a new right.  An error is that of the server, and the caller then gets no right.  */
+kern_return_t entrance_restrict (mach_port_t rooted, const struct requester *requester,
+                                 mach_port_t *file);
+
+/* Remembers FILE, which stays the caller's, as the root for REQUESTER.  */
+void entrance_keep_root (struct entrance *entrance, const struct requester *requester,
+                         mach_port_t file);
 
 #endif

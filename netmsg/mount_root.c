@@ -191,35 +191,52 @@ must_hide (struct mount_root *self, mach_port_t dotdot, struct place *place)
   return result;
 }
 
-/* Makes ENTRANCE anew, with DOTDOT as its parent.  HIDDEN: it shows the file below the mount.
-   PLACE is the place of DOTDOT, and its rights are consumed.  The caller holds the lock.  */
+/* Returns in *ROOTED a new right to the host's root, with DOTDOT as its parent.  The caller holds
+   the lock, which is released meanwhile.  */
 static kern_return_t
-reparent (struct mount_root *self, struct entrance *entrance, mach_port_t dotdot, bool hidden,
-          struct place *place)
+ask_to_reparent (struct mount_root *self, mach_port_t dotdot, mach_port_t *rooted)
 {
-  mach_port_t rooted;
+  mach_port_t root = self->root;
+  bool knows_access = self->knows_access;
+  const char *access = NULL;
   kern_return_t result;
 
-  entrance_drop (entrance);
-  result = hidden ? entrance_below (self->realnode, dotdot, &rooted)
-                  : file_reparent (self->root, dotdot, &rooted);
-  if (result != KERN_SUCCESS)
+  if (mach_port_mod_refs (mach_task_self (), root, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
+    return MIG_SERVER_DIED;
+  pthread_mutex_unlock (&self->lock);
+  result = file_reparent (root, dotdot, rooted);
+  if (result == KERN_SUCCESS && !knows_access)
+    access = entrance_access (root);
+  pthread_mutex_lock (&self->lock);
+  if (result == WIRE_EPERM && root == self->root)
+    drop (&self->root); /* the served path names another directory now: see root_consent */
+  if (root != self->root)
     {
-      place_drop (place);
-      if (result != WIRE_EPERM || hidden)
-        return result;
-      drop (&self->root); /* the served path names another directory now: see root_consent */
-      return MIG_SERVER_DIED;
+      if (result == KERN_SUCCESS)
+        drop (rooted);
+      result = MIG_SERVER_DIED;
     }
-  *entrance = (struct entrance){ .rooted = rooted, .place = *place, .hidden = hidden };
+  else if (result == KERN_SUCCESS && !self->knows_access)
+    {
+      self->file_system.access = access;
+      self->knows_access = access != NULL;
+    }
+  drop (&root);
+  return result;
+}
+
+/* Replaces ENTRANCE by MADE, whose rights it consumes.  DOTDOT becomes its parent.  The caller
+   holds the lock.  */
+static void
+renew (struct mount_root *self, struct entrance *entrance, const struct entrance *made,
+       mach_port_t dotdot)
+{
+  entrance_drop (entrance);
+  *entrance = *made;
   if (!self->asking)
-    netmsg_mount_parent (self->server, dotdot, MACH_MSG_TYPE_COPY_SEND, place->is_public);
-  if (!hidden && !self->knows_access)
-    self->file_system.access = entrance_access (self->root);
-  self->knows_access |= !hidden && self->file_system.access != NULL;
-  allow_cache (self, entrance, rooted);
+    netmsg_mount_parent (self->server, dotdot, MACH_MSG_TYPE_COPY_SEND, made->place.is_public);
+  allow_cache (self, entrance, made->rooted);
   entrance_set_parent (entrance, dotdot);
-  return KERN_SUCCESS;
 }
 
 /* Any user can make a parent that never answers, and so can a peer.  So only a few threads check
@@ -235,7 +252,7 @@ may_check (struct mount_root *self, bool administrator)
 static struct entrance *
 hide_without_host (struct mount_root *self, mach_port_t dotdot, bool administrator)
 {
-  struct entrance *known;
+  struct entrance *known, made = { .hidden = true };
   bool too_deep;
 
   if (self->options->nesting == PATH_DEPTH_MAX)
@@ -249,15 +266,15 @@ hide_without_host (struct mount_root *self, mach_port_t dotdot, bool administrat
   too_deep = ascent_exceeds (dotdot, self->options->nesting);
   pthread_mutex_lock (&self->lock);
   self->checks[administrator]--;
-  if (!too_deep
-      || reparent (self, &self->indirect, dotdot, true, &(struct place){}) != KERN_SUCCESS)
+  if (!too_deep || entrance_below (self->realnode, dotdot, &made.rooted) != KERN_SUCCESS)
     return NULL;
+  renew (self, &self->indirect, &made, dotdot);
   return &self->indirect;
 }
 
 /* Returns in *ENTRANCE the root with DOTDOT as its parent, so that ".." leads back out of the
    mount.  If the path to DOTDOT already leads through the root (see mount_circle.h), the file below
-   the mount is shown instead.  The caller holds the lock.
+   the mount is shown instead.  The caller holds the lock, which is released meanwhile.
 
    tmpfs gives a requester that only reads a parent that only reads.  So such a requester never
    shares `direct`, whose parent stands for all ports to its directory.  */
@@ -266,8 +283,8 @@ root_below (struct mount_root *self, mach_port_t dotdot, const struct requester 
             struct entrance **entrance)
 {
   bool administrator = requester->administrator, shares = !requester->only_reads;
-  bool looks = may_check (self, administrator), same, hidden;
-  struct place place = {};
+  bool looks = may_check (self, administrator), same;
+  struct entrance made = { .unchecked = !looks };
   kern_return_t result;
 
   *entrance = entrance_find (self, dotdot);
@@ -275,40 +292,59 @@ root_below (struct mount_root *self, mach_port_t dotdot, const struct requester 
     return KERN_SUCCESS;
   self->checks[administrator] += looks;
   same = looks && shares && is_direct_parent (self, dotdot);
-  hidden = looks && !same && must_hide (self, dotdot, &place);
+  made.hidden = looks && !same && must_hide (self, dotdot, &made.place);
   self->checks[administrator] -= looks;
-  *entrance = entrance_find (self, dotdot);
-  if (*entrance != NULL && !(*entrance)->unchecked) /* another thread has made it meanwhile */
-    {
-      place_drop (&place);
-      return KERN_SUCCESS;
-    }
-  *entrance
-      = same || (shares && place.directory != MACH_PORT_NULL) ? &self->direct : &self->indirect;
   if (same)
     {
+      *entrance = &self->direct;
       entrance_set_parent (*entrance, dotdot);
       return KERN_SUCCESS;
     }
-  result = reparent (self, *entrance, dotdot, hidden, &place);
-  (*entrance)->unchecked = !looks;
-  return result;
+  result = made.hidden ? entrance_below (self->realnode, dotdot, &made.rooted)
+                       : ask_to_reparent (self, dotdot, &made.rooted);
+  if (result != KERN_SUCCESS)
+    {
+      place_drop (&made.place);
+      return result;
+    }
+  *entrance = entrance_find (self, dotdot);
+  if (*entrance != NULL && !(*entrance)->unchecked) /* another thread has made it meanwhile */
+    {
+      entrance_drop (&made);
+      return KERN_SUCCESS;
+    }
+  *entrance = shares && made.place.directory != MACH_PORT_NULL ? &self->direct : &self->indirect;
+  renew (self, *entrance, &made, dotdot);
+  return KERN_SUCCESS;
 }
 
-/* Returns in *FILE the requester's root at ENTRANCE.  The caller owns the right, and holds the
-   lock.  */
+/* Returns in *FILE a new right to the requester's root at ENTRANCE.  The caller holds the lock.
+   That is released while the host is asked, so ENTRANCE may be another one afterwards.  */
 static kern_return_t
 requesters_root (struct mount_root *self, struct entrance *entrance,
                  const struct requester *requester, mach_port_t *file)
 {
-  bool is_new;
-  kern_return_t result = entrance_root (entrance, requester, file, &is_new);
+  mach_port_t rooted = entrance->rooted;
+  bool asks_host = !entrance->hidden;
+  kern_return_t result;
 
-  if (is_new)
-    allow_cache (self, entrance, *file);
-  return result != KERN_SUCCESS
-             ? result
-             : mach_port_mod_refs (mach_task_self (), *file, MACH_PORT_RIGHT_SEND, 1);
+  *file = entrance_known_root (entrance, requester);
+  if (*file != MACH_PORT_NULL)
+    return mach_port_mod_refs (mach_task_self (), *file, MACH_PORT_RIGHT_SEND, 1);
+  if (mach_port_mod_refs (mach_task_self (), rooted, MACH_PORT_RIGHT_SEND, 1) != KERN_SUCCESS)
+    return MIG_SERVER_DIED;
+  if (asks_host)
+    pthread_mutex_unlock (&self->lock);
+  result = entrance_restrict (rooted, requester, file);
+  if (asks_host)
+    pthread_mutex_lock (&self->lock);
+  if (result == KERN_SUCCESS && *file != rooted && entrance->rooted == rooted)
+    {
+      entrance_keep_root (entrance, requester, *file);
+      allow_cache (self, entrance, *file);
+    }
+  drop (&rooted);
+  return result;
 }
 
 static bool
@@ -376,14 +412,11 @@ open_root (struct mount_root *self, mach_port_t dotdot, const struct requester *
   bool reached = entrance != NULL || have_root (self, &complaint);
   if (entrance == NULL)
     result = reached ? root_below (self, dotdot, requester, &entrance) : WIRE_EHOSTDOWN;
+  bool hidden = result == KERN_SUCCESS && entrance->hidden, is_far = !hidden && !self->is_local;
   if (result == KERN_SUCCESS)
-    {
-      result = requesters_root (self, entrance, requester, &opened->file);
-      flags |= entrance->hidden ? WIRE_O_NOTRANS : 0;
-    }
-  bool is_far = result == KERN_SUCCESS && !entrance->hidden && !self->is_local;
-  bool follows = result == KERN_SUCCESS && entrance->hidden && self->options->link != NULL
-                 && !(flags & WIRE_O_NOLINK);
+    result = requesters_root (self, entrance, requester, &opened->file);
+  bool follows
+      = result == KERN_SUCCESS && hidden && self->options->link != NULL && !(flags & WIRE_O_NOLINK);
   bool complains = !reached && !self->has_complained;
   self->has_complained |= complains;
   forget_lookup (self, &lookup);
@@ -394,7 +427,7 @@ open_root (struct mount_root *self, mach_port_t dotdot, const struct requester *
   if (follows)
     return entrance_follow_link (self->options->link, opened);
   if (result == KERN_SUCCESS)
-    result = reopen (self, &opened->file, flags, is_far, opened);
+    result = reopen (self, &opened->file, flags | (hidden ? WIRE_O_NOTRANS : 0), is_far, opened);
   return result;
 }
 

@@ -19,7 +19,7 @@ struct mount_root
   mach_port_t realnode;     /* the file below the mount, or the link of --link */
   mach_port_t life;         /* a port that dies with this program */
   mach_port_t server;       /* this node's netmsg; used by the asking thread only */
-  pthread_mutex_t lock;     /* protects the rest */
+  pthread_mutex_t lock;     /* protects the rest; nobody holds it while asking HOST */
   mach_port_t root;         /* the root that HOST serves, or MACH_PORT_NULL */
   bool is_local;            /* `root` is a port of this machine */
   bool knows_access;        /* `file_system.access` belongs to this root */

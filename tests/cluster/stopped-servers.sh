@@ -4,8 +4,14 @@
 . "$(dirname "$0")/../../testbed/scenario.sh"
 boot 3 --join
 try='try() { name=$1; shift; timeout -s KILL 30 "$@" >/tmp/$name 2>&1; echo status $? >>/tmp/$name; }'
-on 2 'settrans -ac /tmp/disk /hurd/tmpfs &&
-	kill -STOP $(pidof tmpfs | xargs -n 1 | sort -n | tail -n 1)' || bail_out "node 2's translator is stopped"
+stop_disk='kill -STOP $(pidof tmpfs | xargs -n 1 | sort -n | tail -n 1)'
+# A lookup through ".." has no ids, so node 2's mount asks node 3 for a root without any.
+on 3 'mkdir /slow; settrans -a /slow /hurd/tmpfs && netmsg -s /slow' && on 2 'ls /n/node1 /n/node3' >/dev/null &&
+	on 3 "$stop_disk" && on 2 '(ls /n/node1/../node3 >/dev/null 2>&1 &); sleep 1' || bail_out "node 2 waits for node 3's disk"
+equal "a hidden mount does not wait behind a lookup that needs its host" /n/node3 \
+	"$(on 1 'timeout -s KILL 10 readlink /n/node2/n/node3')"
+on 3 'kill -CONT $(pidof tmpfs); netmsg -s /' || bail_out "node 3 serves its root again"
+on 2 "settrans -ac /tmp/disk /hurd/tmpfs && $stop_disk" || bail_out "node 2's translator is stopped"
 # The waits of both nodes pass together.
 on 3 "$try"'; for pid in $(pidof netmsg); do [ $((pid / 100000)) != 3 ] || kill -STOP $pid; done
 	(try status netmsg status & try stop netmsg stop & try serve netmsg -s / & wait; echo >/tmp/tried) & true' ||
