@@ -95,9 +95,9 @@ channel_is_cramped (const struct channel *channel)
 }
 
 bool
-channel_has_room (const struct channel *channel, size_t bytes)
+channel_is_writable (const struct channel *channel)
 {
-  return channel->bytes + bytes + extra (channel->packets, NULL)
+  return channel->bytes + PFLOCAL_ATOMIC_BYTES + extra (channel->packets, NULL)
          <= channel_capacity (channel->pool);
 }
 
@@ -194,7 +194,7 @@ channel_write (struct channel *channel, const char *data, size_t bytes, struct c
   if (!bytes && !whole)
     return 0;
   if ((whole || bytes <= PFLOCAL_ATOMIC_BYTES)
-      && channel->bytes + bytes + extra (whole, cargo) > most)
+      && channel->bytes + bytes + extra (whole, cargo) > most && !channel_is_writable (channel))
     return EAGAIN;
   if (channel->bytes >= most)
     return EAGAIN;

@@ -50,7 +50,7 @@ struct channel
   bool touched;     /* has changed since the waiting requests were last tried; the user clears it */
   unsigned writes, reads; /* counts of the calls that moved data */
   struct segment *first, *last;
-  size_t bytes;                 /* bytes in the channel, limited by PFLOCAL_CHANNEL_BYTES */
+  size_t bytes;                 /* up to PFLOCAL_CHANNEL_BYTES, and one more packet */
   struct attributes attributes; /* of a pipe, for both ends; only the user touches them */
   /* The input of the only datagram socket that may write here, or NULL.  Only the user touches it,
      and keeps that channel alive.  */
@@ -73,8 +73,9 @@ size_t channel_capacity (const struct channel_pool *pool);
 /* Tells whether CHANNEL has data, and may hold less than usual.  Other channels can change that
    without touching this one.  CHANNEL may be NULL.  */
 bool channel_is_cramped (const struct channel *channel);
-/* Tells whether BYTES can be written at once.  */
-bool channel_has_room (const struct channel *channel, size_t bytes);
+/* Tells whether CHANNEL has room for PFLOCAL_ATOMIC_BYTES.  As on Linux, it then takes the next
+   packet or cargo even beyond its capacity, so that poll's answer holds for each length.  */
+bool channel_is_writable (const struct channel *channel);
 /* Writes as much of DATA as there is room for.  A packet, a write of at most PFLOCAL_ATOMIC_BYTES
    and one with a CARGO are written completely or not at all.  CARGO may be NULL; it is moved if
    anything is written.  Returns 0 and *TAKEN, or EAGAIN (no room now), EPIPE, EMSGSIZE (will never

@@ -71,7 +71,7 @@ socket_ready_to_write (const struct socket *socket)
   if (socket->is_pipe && socket->out->writer_gone) /* the reading end */
     return false;
   return socket->is_muted || socket->out->reader_gone || socket->out->writer_gone
-         || channel_has_room (socket->out, PFLOCAL_ATOMIC_BYTES);
+         || channel_is_writable (socket->out);
 }
 
 void

@@ -215,9 +215,9 @@ a_crowded_pool_leaves_little_room (void **state)
     }
   assert_int_equal (channel_read (hoards[0], buffer, 1, false, NULL, &moved, &cut), 0);
   assert_int_equal (channel_write (hoards[0], buffer, sizeof buffer, NULL, &moved), EAGAIN);
-  assert_true (channel_has_room (channel, PFLOCAL_ATOMIC_BYTES));
+  assert_true (channel_is_writable (channel));
   assert_int_equal (channel_write (channel, buffer, PFLOCAL_ATOMIC_BYTES, NULL, &moved), 0);
-  assert_false (channel_has_room (channel, PFLOCAL_ATOMIC_BYTES));
+  assert_false (channel_is_writable (channel));
   assert_int_equal (channel_write (channel, buffer, 10000, NULL, &moved), ENOBUFS);
   for (int i = 0; i < 4; i++)
     channel_drop (hoards[i]);
@@ -234,7 +234,7 @@ empty_packets_crowd_the_pool (void **state)
       while (channel_write (hoards[i], NULL, 0, NULL, &moved) == 0)
         continue;
     }
-  assert_false (channel_has_room (channel, PFLOCAL_CROWDED_CHANNEL_BYTES));
+  assert_int_equal (channel_capacity (&pool), PFLOCAL_CROWDED_CHANNEL_BYTES);
   for (int i = 0; i < 3; i++)
     channel_drop (hoards[i]);
 }

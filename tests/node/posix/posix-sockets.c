@@ -420,6 +420,25 @@ test_send_buffer (void)
 }
 
 static void
+test_writable_takes_packets (void)
+{
+  static char data[1 << 16];
+
+  for (size_t bytes = 5000; bytes < sizeof data; bytes *= 3)
+    {
+      int pair[2], sent = 0;
+      bool is_refused = false;
+
+      socketpair (AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK, 0, pair);
+      for (; !is_refused && poll (&(struct pollfd){ pair[0], POLLOUT }, 1, 0) == 1; sent++)
+        is_refused = write (pair[0], data, bytes) < 0;
+      check (sent > 0 && !is_refused, "a-writable-socket-takes-a-long-packet",
+             "packet %d of %zu bytes, errno %d", sent, bytes, errno);
+      close (pair[0]), close (pair[1]);
+    }
+}
+
+static void
 test_recvmmsg (void)
 {
   char bytes[3][8];
@@ -523,6 +542,7 @@ main (void)
   test_datagrams_make_no_pipe ();
   test_local_states ();
   test_send_buffer ();
+  test_writable_takes_packets ();
   test_local_wait_for_all ();
   test_no_position ();
   test_pipe_is_no_socket ();
