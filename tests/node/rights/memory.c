@@ -64,9 +64,12 @@ word_at (size_t i)
   return (uint32_t)i * UINT32_C (2654435761);
 }
 
+/* An empty call follows the request.  Its answer tells that the memory is half-way.  */
 static bool
 echo_memory (size_t bytes, bool deallocate)
 {
+  enum { ONE_WAY_MS = 6 * WAIT_MS };
+  mach_port_t reply = new_port ();
   struct message_item item;
   vm_address_t memory = 0;
   uint32_t *words, *echoed;
@@ -79,7 +82,11 @@ echo_memory (size_t bytes, bool deallocate)
   ((uint8_t *)memory)[bytes - 1] = 0x5a;
   message_begin (&message, BOX_ECHO);
   message_add_memory (&message, (void *)memory, bytes, deallocate);
-  CHECK (message_call (&message, box, 6 * WAIT_MS) == MACH_MSG_SUCCESS);
+  CHECK (message_send (&message, box, reply, WAIT_MS) == MACH_MSG_SUCCESS);
+  message_begin (&message, BOX_ECHO);
+  CHECK (message_call (&message, box, ONE_WAY_MS) == MACH_MSG_SUCCESS);
+  CHECK (message_receive (&message, reply, ONE_WAY_MS) == MACH_MSG_SUCCESS);
+  destroy_receive (reply);
   CHECK (message_next (&message, &item) && !item.is_inline && item.bytes == bytes);
   echoed = item.data;
   for (size_t i = 0; i + 1 < bytes / sizeof *words && same; i++)
