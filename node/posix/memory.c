@@ -25,6 +25,11 @@
 #define APART_BYTES_MAX (1ul << 36) /* the address space may have no aligned room for more */
 #define PROT_SEM 8                  /* has no effect on Linux either */
 #define KNOWN_PROTECTIONS (PROT_READ | PROT_WRITE | PROT_EXEC | PROT_SEM | PROT_GROWSDOWN)
+#define FIXED_FLAGS (MAP_FIXED | MAP_FIXED_NOREPLACE)
+#define KNOWN_FLAGS                                                                        \
+  (MAP_TYPE | FIXED_FLAGS | MAP_ANONYMOUS | MAP_32BIT | MAP_GROWSDOWN | MAP_DENYWRITE      \
+   | MAP_EXECUTABLE | MAP_LOCKED | MAP_NORESERVE | MAP_POPULATE | MAP_NONBLOCK | MAP_STACK \
+   | MAP_HUGETLB)
 
 /* Converts mmap's protection.  The processor can write or execute only what it can read.  */
 static vm_prot_t
@@ -52,7 +57,7 @@ key_of (mach_port_t file, long offset)
   return ((status.st_fsid * scatter + status.st_ino) * scatter >> 32) + offset;
 }
 
-/* Maps OBJECT.  If *ADDRESS is a hint only and is in use, the kernel chooses another address.
+/* Maps OBJECT.  The kernel chooses the address if *ADDRESS is 0, or a hint that does not work.
    That address has none of the bits in MASK.  OBJECT belongs to FILE; on success the table of
    shared memory takes FILE over if the mapping is shared, and OBJECT otherwise.  */
 static kern_return_t
@@ -61,7 +66,7 @@ map (unsigned long *address, size_t size, vm_offset_t mask, int flags, mach_port
 {
   bool is_shared = flags & MAP_SHARED;
   bool is_copy = !is_shared && !(flags & MAP_ANONYMOUS);
-  bool fixed = flags & (MAP_FIXED | MAP_FIXED_NOREPLACE);
+  bool fixed = flags & FIXED_FLAGS;
   bool is_output = file != MACH_PORT_NULL && max_prot & VM_PROT_WRITE && !(flags & MAP_OF_LIBRARY)
                    && MACH_PORT_VALID (machine_root ());
   enum range_kind kind = is_copy ? RANGE_COPY : is_output ? RANGE_OUTPUT : RANGE_SHARED;
@@ -77,11 +82,12 @@ map (unsigned long *address, size_t size, vm_offset_t mask, int flags, mach_port
   for (;;)
     {
       vm_offset_t at = *address;
-      kern_return_t error
-          = !is_shared && object != MACH_PORT_NULL
-                ? map_copy (&at, size, !fixed, object, offset, prot)
-                : syscall_vm_map (mach_task_self (), &at, size, mask, !fixed, object, offset, FALSE,
-                                  prot, max_prot, is_shared ? VM_INHERIT_SHARE : VM_INHERIT_COPY);
+      bool anywhere = at == 0; /* the kernel itself ignores hints */
+      kern_return_t error = !is_shared && object != MACH_PORT_NULL
+                                ? map_copy (&at, size, anywhere, object, offset, prot)
+                                : syscall_vm_map (mach_task_self (), &at, size, anywhere ? mask : 0,
+                                                  anywhere, object, offset, FALSE, prot, max_prot,
+                                                  is_shared ? VM_INHERIT_SHARE : VM_INHERIT_COPY);
       if (error == KERN_SUCCESS)
         {
           struct range_source source = { kind, is_copy ? object : file, offset - at };
@@ -96,7 +102,7 @@ map (unsigned long *address, size_t size, vm_offset_t mask, int flags, mach_port
           *address = at;
           return KERN_SUCCESS;
         }
-      if (fixed || *address == 0)
+      if (fixed || anywhere)
         return error;
       *address = 0;
     }
@@ -109,7 +115,8 @@ map (unsigned long *address, size_t size, vm_offset_t mask, int flags, mach_port
 static long
 map_anonymous (unsigned long address, size_t size, int prot, int flags)
 {
-  const bool is_apart = size >= APART_BYTES_MIN && size <= APART_BYTES_MAX && address == 0;
+  const bool is_apart
+      = size >= APART_BYTES_MIN && size <= APART_BYTES_MAX && !(flags & FIXED_FLAGS);
   kern_return_t error;
 
   if (is_apart && prot & PROT_WRITE)
@@ -208,13 +215,17 @@ sys_mmap (void *hint, size_t length, int prot, int flags, int fd, long offset)
   size_t size = POSIX_PAGE_ROUND (length);
 
   if (length == 0 || offset < 0 || offset & (POSIX_PAGE_SIZE - 1)
-      || (flags & (MAP_FIXED | MAP_FIXED_NOREPLACE) && address != (unsigned long)hint)
+      || (flags & FIXED_FLAGS && address != (unsigned long)hint)
       || !(flags & (MAP_SHARED | MAP_PRIVATE)) || flags & MAP_TYPE & ~(MAP_SHARED | MAP_PRIVATE))
     return -EINVAL;
   if (size < length)
     return -ENOMEM;
-  if (flags & (MAP_FIXED | MAP_FIXED_NOREPLACE) && address == 0)
+  if (flags & FIXED_FLAGS && address == 0)
     return -EPERM; /* the kernel panics at its own page fault at address 0 */
+  if ((flags & MAP_TYPE) == MAP_SHARED_VALIDATE && flags & ~KNOWN_FLAGS)
+    return -EOPNOTSUPP; /* above all for MAP_SYNC, which would make msync needless */
+  if (!(flags & FIXED_FLAGS) && limits_crowds_stack (address, size))
+    address = 0;
   regions_note_change ();
   if (flags & MAP_ANONYMOUS)
     return map_anonymous (address, size, prot, flags);

@@ -20,6 +20,7 @@
 enum {
   STACK_BYTES = 8 << 20,
   STACK_BYTES_MAX = 1 << 30,
+  STACK_GAP_BYTES = 1 << 20,     /* stay free below the largest stack, so that an overflow faults */
   STACK_SPARE_BYTES = 128 << 10, /* stay below the caller under any limit: system calls run there */
   FIRST_ROOM_BYTES = 1 << 30,    /* that a new program may map before the kernel is asked */
   LOOK_MS = 100,
@@ -128,6 +129,21 @@ limits_resize_stack (rlim_t bytes)
   posix_startup.stack_base = wanted;
   posix_startup.stack_size = top - wanted;
   return true;
+}
+
+bool
+limits_crowds_stack (vm_address_t address, size_t bytes)
+{
+  vm_address_t top = posix_startup.stack_base + posix_startup.stack_size;
+
+  return address < top && address + bytes > top - STACK_BYTES_MAX - STACK_GAP_BYTES;
+}
+
+void
+posix_main_stack (unsigned long *top, size_t *bytes)
+{
+  *top = posix_startup.stack_base + posix_startup.stack_size;
+  *bytes = posix_startup.stack_size;
 }
 
 int

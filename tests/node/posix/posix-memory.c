@@ -143,6 +143,35 @@ test_mmap (void)
 }
 
 static void
+test_hint (const char *name, int flags, int fd)
+{
+  enum { BYTES = 32 * PAGE };
+  char *hint = (char *)(1ul << 45) + PAGE;
+  char *first = mmap (hint, BYTES, PROT_READ, flags, fd, 0);
+  char *second = mmap (hint, BYTES, PROT_READ, flags, fd, 0);
+  char *beyond = mmap ((char *)(1ul << 50), BYTES, PROT_READ, flags, fd, 0);
+
+  check (first == hint && second != MAP_FAILED && second != hint && beyond != MAP_FAILED
+             && *first == *second && *first == *beyond,
+         name, "%p, %p and %p", first, second, beyond);
+  munmap (first, BYTES), munmap (second, BYTES), munmap (beyond, BYTES);
+}
+
+static void
+test_hints_and_flags (void)
+{
+  int fd = open ("/bin/sh", O_RDONLY);
+
+  test_hint ("mmap follows a hint if that place is free", MAP_PRIVATE | MAP_ANONYMOUS, -1);
+  test_hint ("... also for a copy of a file", MAP_PRIVATE, fd);
+  test_hint ("... and for a shared file", MAP_SHARED_VALIDATE, fd);
+  check (mmap (NULL, PAGE, PROT_READ, MAP_SHARED_VALIDATE | MAP_SYNC, fd, 0) == MAP_FAILED
+             && errno == EOPNOTSUPP,
+         "MAP_SHARED_VALIDATE refuses MAP_SYNC", "errno %d", errno);
+  close (fd);
+}
+
+static void
 test_file_mapping (void)
 {
   static char contents[3 * PAGE + 100];
@@ -349,6 +378,7 @@ main (void)
   test_munmap_gives_back (PROT_READ | PROT_WRITE | PROT_EXEC, MAP_PRIVATE, "... executable ones");
   test_munmap_gives_back (PROT_NONE, MAP_PRIVATE, "... and those that mprotect has opened");
   test_mmap ();
+  test_hints_and_flags ();
   test_growing_keeps_protection ();
   test_file_mapping ();
   test_fork ();

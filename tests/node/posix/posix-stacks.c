@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/time.h>
@@ -251,6 +252,25 @@ stack_end (void)
   return end;
 }
 
+static void
+test_main_stack (void)
+{
+  enum { MORE_BYTES = 1 << 20 };
+  struct rlimit old;
+  char *end = stack_end (), *here = __builtin_frame_address (0);
+
+  getrlimit (RLIMIT_STACK, &old);
+  check (here > end + old.rlim_cur / 2 && here < end + old.rlim_cur, "main-thread-finds-its-stack",
+         "%p for a frame at %p", end, here);
+  char *hinted = mmap (end - getpagesize (), getpagesize (), PROT_READ | PROT_WRITE,
+                       MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  setrlimit (RLIMIT_STACK, &(struct rlimit){ old.rlim_cur + MORE_BYTES, old.rlim_max });
+  check (stack_end () == end - MORE_BYTES, "... which grows with its limit, even after a hint",
+         "%p after %p", stack_end (), end);
+  setrlimit (RLIMIT_STACK, &old);
+  munmap (hinted, getpagesize ());
+}
+
 /* Sets a timer with *LEFT_BYTES of stack.  The first alarm wakes the signal thread, which then
    needs the lock of the timers.  */
 static void *
@@ -401,6 +421,7 @@ int
 main (void)
 {
   setvbuf (stdout, NULL, _IOLBF, 0);
+  test_main_stack ();
   test_thread ();
   test_command_in_thread ();
   test_handler ();
