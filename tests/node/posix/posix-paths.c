@@ -404,12 +404,25 @@ test_leaks (void)
   check (left <= before, "no-port-leaks", "%u names before, %u after", before, left);
 }
 
+/* Comes first, because a new program's clock moves only in whole ticks.  */
+static void
+test_temporary_names (void)
+{
+  char last[L_tmpnam] = "", name[L_tmpnam];
+  int repeated = 0;
+
+  for (int i = 0; i < LOOPS; i++, strcpy (last, name))
+    repeated += strcmp (tmpnam (name), last) == 0;
+  check (repeated == 0, "temporary names differ", "%d came twice", repeated);
+}
+
 int
 main (int argc, char **argv)
 {
   if (argc > 1 && strcmp (argv[1], "confined") == 0)
     return !is_root ("/..") || access ("/program", X_OK) || pipe ((int[2]){ 0 });
   setvbuf (stdout, NULL, _IOLBF, 0);
+  test_temporary_names ();
   system ("rm -rf /tmp/posix-paths");
   check (mkdir (directory, 0755) == 0 && chdir (directory) == 0, "directory", "errno %d", errno);
   test_slashes ();
