@@ -319,7 +319,7 @@ root_below (struct mount_root *self, mach_port_t dotdot, const struct requester 
 }
 
 /* Returns in *FILE a new right to the requester's root at ENTRANCE.  The caller holds the lock.
-   That is released while the host is asked, so ENTRANCE may be another one afterwards.  */
+   The lock is released while the host is asked.  Another thread may replace ENTRANCE then.  */
 static kern_return_t
 requesters_root (struct mount_root *self, struct entrance *entrance,
                  const struct requester *requester, mach_port_t *file)
@@ -338,9 +338,12 @@ requesters_root (struct mount_root *self, struct entrance *entrance,
   result = entrance_restrict (rooted, requester, file);
   if (asks_host)
     pthread_mutex_lock (&self->lock);
+  if (result == KERN_SUCCESS && !MACH_PORT_VALID (*file))
+    result = WIRE_EIO;
   if (result == KERN_SUCCESS && *file != rooted && entrance->rooted == rooted)
     {
-      entrance_keep_root (entrance, requester, *file);
+      if (entrance_known_root (entrance, requester) == MACH_PORT_NULL)
+        entrance_keep_root (entrance, requester, *file);
       allow_cache (self, entrance, *file);
     }
   drop (&rooted);

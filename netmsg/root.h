@@ -35,7 +35,7 @@ bool root_for_peer (const struct peer *peer, const char *served, mach_port_t *ro
                     struct complaint *complaint);
 
 /* The same for this machine itself, with all access that netmsg has.  Its users get only the access
-   that they have anyway; see entrance_root.  */
+   that they have anyway; see entrance_restrict.  */
 bool root_for_self (const char *served, mach_port_t *root, struct complaint *complaint);
 
 /* Returns the file's identity port, which does not depend on how it was opened.  The caller owns

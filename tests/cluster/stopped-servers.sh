@@ -7,9 +7,11 @@ try='try() { name=$1; shift; timeout -s KILL 30 "$@" >/tmp/$name 2>&1; echo stat
 stop_disk='kill -STOP $(pidof tmpfs | xargs -n 1 | sort -n | tail -n 1)'
 # A lookup through ".." has no ids, so node 2's mount asks node 3 for a root without any.
 on 3 'mkdir /slow; settrans -a /slow /hurd/tmpfs && netmsg -s /slow' && on 2 'ls /n/node1 /n/node3' >/dev/null &&
-	on 3 "$stop_disk" && on 2 '(ls /n/node1/../node3 >/dev/null 2>&1 &); sleep 1' || bail_out "node 2 waits for node 3's disk"
+	on 3 "$stop_disk" && on 2 '( (: >/tmp/asks; test -e /n/node1/../node3/file; rm /tmp/asks) &); sleep 1' ||
+	bail_out "node 2 asks node 3's disk"
 equal "a hidden mount does not wait behind a lookup that needs its host" /n/node3 \
 	"$(on 1 'timeout -s KILL 10 readlink /n/node2/n/node3')"
+passes "... and that lookup still waits" on 2 'test -e /tmp/asks'
 on 3 'kill -CONT $(pidof tmpfs); netmsg -s /' || bail_out "node 3 serves its root again"
 on 2 "settrans -ac /tmp/disk /hurd/tmpfs && $stop_disk" || bail_out "node 2's translator is stopped"
 # The waits of both nodes pass together.
