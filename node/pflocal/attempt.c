@@ -115,7 +115,7 @@ try_write (struct parked *request, struct channel *out)
       if (taken && request->socket->end)
         stamp (&request->socket->end->fifo->written);
       /* A crowded pool can take the room away and give it back, without any read.  */
-      if (error == HURD_EAGAIN && !channel_is_writable (out))
+      if (error == HURD_EAGAIN)
         edges_renew (&request->socket->edges, HURD_SELECT_WRITE);
       /* If some bytes were written before the error, the answer is their number.  */
       if (error == HURD_EAGAIN && !(request->never_waits && request->done))

@@ -74,7 +74,7 @@ size_t channel_capacity (const struct channel_pool *pool);
    without touching this one.  CHANNEL may be NULL.  */
 bool channel_is_cramped (const struct channel *channel);
 /* Tells whether CHANNEL has room for PFLOCAL_ATOMIC_BYTES.  As on Linux, it then takes the next
-   packet or cargo even beyond its capacity, so that poll's answer holds for each length.  */
+   packet or cargo even beyond its capacity, and never answers EAGAIN.  */
 bool channel_is_writable (const struct channel *channel);
 /* Writes as much of DATA as there is room for.  A packet, a write of at most PFLOCAL_ATOMIC_BYTES
    and one with a CARGO are written completely or not at all.  CARGO may be NULL; it is moved if

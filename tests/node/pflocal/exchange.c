@@ -168,7 +168,7 @@ with_limit (int type, int option)
 static void
 try_limits (void)
 {
-  static char data[40000]; /* a socket has room for one such datagram */
+  static char data[64000]; /* one such datagram fills a socket */
   int fd = with_limit (SOCK_STREAM, SO_RCVTIMEO);
 
   EXPECT (connect (fd, AT ("busy")) == 0 && read (fd, data, 1) < 0 && errno == EAGAIN);
