@@ -20,7 +20,8 @@
 #include "mapped_output.h"
 #include "shared.h"
 
-#define ADDRESS_END (1ul << 47) /* of a task's address space */
+#define ADDRESS_END (1ul << 47)  /* of a task's address space */
+#define LOWEST_HINT (64ul << 10) /* a null pointer with an offset must fault */
 #define APART_BYTES_MIN (64ul << 10)
 #define APART_BYTES_MAX (1ul << 36) /* the address space may have no aligned room for more */
 #define PROT_SEM 8                  /* has no effect on Linux either */
@@ -57,7 +58,7 @@ key_of (mach_port_t file, long offset)
   return ((status.st_fsid * scatter + status.st_ino) * scatter >> 32) + offset;
 }
 
-/* Maps OBJECT.  The kernel chooses the address if *ADDRESS is 0, or a hint that does not work.
+/* Maps OBJECT.  The kernel chooses the address if *ADDRESS is 0, or if that hint does not work.
    That address has none of the bits in MASK.  OBJECT belongs to FILE; on success the table of
    shared memory takes FILE over if the mapping is shared, and OBJECT otherwise.  */
 static kern_return_t
@@ -110,8 +111,9 @@ map (unsigned long *address, size_t size, vm_offset_t mask, int flags, mach_port
 
 /* Places a large block so that munmap frees its pages.  The kernel joins neighbours with equal
    protection into one object, and keeps all its pages until the last part is unmapped.  The
-   alignment keeps large blocks apart.  Writable ones also get VM_PROT_EXECUTE, so the kernel does
-   not join them with small ones.  The kernel does not enforce that bit.  */
+   alignment keeps large blocks apart, unless hints place them.  Writable ones also get
+   VM_PROT_EXECUTE, so the kernel does not join them with small ones.  The kernel does not enforce
+   that bit.  */
 static long
 map_anonymous (unsigned long address, size_t size, int prot, int flags)
 {
@@ -224,7 +226,7 @@ sys_mmap (void *hint, size_t length, int prot, int flags, int fd, long offset)
     return -EPERM; /* the kernel panics at its own page fault at address 0 */
   if ((flags & MAP_TYPE) == MAP_SHARED_VALIDATE && flags & ~KNOWN_FLAGS)
     return -EOPNOTSUPP; /* above all for MAP_SYNC, which would make msync needless */
-  if (!(flags & FIXED_FLAGS) && limits_crowds_stack (address, size))
+  if (!(flags & FIXED_FLAGS) && (address < LOWEST_HINT || limits_crowds_stack (address, size)))
     address = 0;
   regions_note_change ();
   if (flags & MAP_ANONYMOUS)
