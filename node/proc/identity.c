@@ -81,7 +81,7 @@ S_proc_new_child (mach_port_t port, mach_port_t task, mach_port_t message_port, 
   child->unborn = !child->vforked;
   if (child->vforked)
     child->message_port = message_port;
-  strcpy (child->executable, process_of_port (port)->executable);
+  strcpy (child->tables->executable, process_of_port (port)->tables->executable);
   *pid = child->pid;
   *proc = child->port;
   return 0;
@@ -194,7 +194,8 @@ forget_dead_servers (struct process *process)
   mach_port_type_t type;
 
   for (unsigned i = process->lock_owner_count; i-- > 0;)
-    if (mach_port_type (mach_task_self (), process->lock_owners[i].server, &type) == KERN_SUCCESS
+    if (mach_port_type (mach_task_self (), process->tables->lock_owners[i].server, &type)
+            == KERN_SUCCESS
         && (type & MACH_PORT_TYPE_DEAD_NAME))
       process_drop_lock_owner (process, i);
 }
@@ -212,8 +213,8 @@ S_proc_lock_owner (mach_port_t port, mach_port_t server, int make, mach_port_t *
   *owner = MACH_PORT_NULL;
   *type = MACH_MSG_TYPE_MAKE_SEND;
   for (unsigned i = 0; i < process->lock_owner_count; i++)
-    if (process->lock_owners[i].server == server)
-      *owner = process->lock_owners[i].port;
+    if (process->tables->lock_owners[i].server == server)
+      *owner = process->tables->lock_owners[i].port;
   if (*owner != MACH_PORT_NULL || !make)
     {
       if (server != MACH_PORT_NULL)
@@ -223,7 +224,7 @@ S_proc_lock_owner (mach_port_t port, mach_port_t server, int make, mach_port_t *
   forget_dead_servers (process);
   if (process->lock_owner_count > PROC_LOCK_SERVERS_MAX || make_identity (owner))
     return HURD_ENOLCK;
-  process->lock_owners[process->lock_owner_count++] = (struct lock_owner){ server, *owner };
+  process->tables->lock_owners[process->lock_owner_count++] = (struct lock_owner){ server, *owner };
   return 0;
 }
 
@@ -280,7 +281,7 @@ S_proc_reassign (mach_port_t port, mach_port_t task)
   process->argv = process->envp = 0;
   process->life = LIFE_RUNNING;
   process->wants_stopped_children = true; /* exec resets the flags of SIGCHLD's action */
-  strcpy (process->executable, process->next_executable);
+  strcpy (process->tables->executable, process->tables->next_executable);
   process->executed = process->new_program = true;
   process->vforked = process->unborn = false;
   alive = process_set_task (process, task);
@@ -329,9 +330,9 @@ S_proc_set_exe (mach_port_t port, mach_port_t reply, mach_msg_type_name_t reply_
   if (!process)
     return HURD_EOPNOTSUPP;
   /* A process says what it executes before it does so, and the exec can fail.  */
-  strncpy (process->next_executable, path, sizeof process->next_executable - 1);
-  if (!announces || process->new_program || process->executable[0] == '\0')
-    strcpy (process->executable, process->next_executable);
+  strncpy (process->tables->next_executable, path, sizeof process->tables->next_executable - 1);
+  if (!announces || process->new_program || process->tables->executable[0] == '\0')
+    strcpy (process->tables->executable, process->tables->next_executable);
   process->executes |= announces;
   return 0;
 }
@@ -368,7 +369,7 @@ S_proc_get_exe (mach_port_t port, pid_t pid, string_t path)
 
   if (!process)
     return HURD_ESRCH;
-  strcpy (path, process->executable);
+  strcpy (path, process->tables->executable);
   return 0;
 }
 
@@ -381,7 +382,7 @@ S_proc_describe (mach_port_t port, pid_t pid, string_t program, int *state, pid_
 
   if (!process)
     return HURD_ESRCH;
-  strcpy (program, process->executable);
+  strcpy (program, process->tables->executable);
   if (process->life == LIFE_RUNNING)
     *state = process->unborn || process->executes || process->new_program ? 'R' : 0;
   else

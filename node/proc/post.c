@@ -63,7 +63,7 @@ post_unsent (struct process *process)
   while (process && process->unsent_signals & ~held)
     {
       int signal = __builtin_ctz (process->unsent_signals & ~held);
-      struct unsent_signal *unsent = &process->unsent[signal];
+      struct unsent_signal *unsent = &process->tables->unsent[signal];
       siginfo_t info = { .si_signo = signal, .si_code = unsent->code };
 
       info.si_errno = process->last_serial + (process->last_serial < INT_MAX);
@@ -119,7 +119,7 @@ post_signal (struct process *process, const siginfo_t *info)
 {
   unsigned bit = 1u << info->si_signo, replaced = bit;
   uint64_t stamp = process->unsent_signals & bit
-                       ? merged_stamp (info, process->unsent[info->si_signo].stamp)
+                       ? merged_stamp (info, process->tables->unsent[info->si_signo].stamp)
                        : signal_stamp (info);
 
   if (bit & STOP_SIGNALS && signal_is_overtaken (info, process->continue_stamp))
@@ -133,7 +133,7 @@ post_signal (struct process *process, const siginfo_t *info)
     replaced |= 1u << SIGCONT;
   process->unsent_signals &= ~replaced;
   process->sent_signals &= ~replaced;
-  process->unsent[info->si_signo]
+  process->tables->unsent[info->si_signo]
       = (struct unsent_signal){ info->si_code,  info->si_pid,   info->si_uid, info->si_status,
                                 info->si_utime, info->si_stime, stamp };
   process->unsent_signals |= bit;
@@ -183,7 +183,8 @@ confirm (struct process *process, int first, int last)
   unsigned signals = 0;
 
   for (int signal = 1; signal < SIGNAL_STANDARD_END; signal++)
-    if (process->unsent[signal].serial >= first && process->unsent[signal].serial <= last)
+    if (process->tables->unsent[signal].serial >= first
+        && process->tables->unsent[signal].serial <= last)
       signals |= process->sent_signals & 1u << signal;
   process->sent_signals &= ~signals;
   return signals;

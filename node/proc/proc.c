@@ -136,7 +136,7 @@ greet_first_task (void)
   if (error)
     die ("greet the first task", error);
   proc_server.startup = bootstrap;
-  strcpy (proc_server.init->executable, "init");
+  strcpy (proc_server.init->tables->executable, "init");
   if (!process_set_task (proc_server.init, task))
     die ("watch the first task", HURD_ESRCH);
 }
@@ -150,7 +150,7 @@ register_self (void)
   if (!self)
     return;
   mach_port_mod_refs (mach_task_self (), mach_task_self (), MACH_PORT_RIGHT_SEND, 1);
-  strcpy (self->executable, "/hurd/proc");
+  strcpy (self->tables->executable, "/hurd/proc");
 }
 
 static bool

@@ -135,10 +135,12 @@ process_create (mach_port_t task, struct process *parent, bool declared)
 
   if (!process)
     return NULL;
-  process->pid = next_pid ();
+  process->tables = calloc (1, sizeof *process->tables);
+  process->pid = process->tables ? next_pid () : 0;
   process->port = process->pid ? make_port () : MACH_PORT_NULL;
   if (process->port == MACH_PORT_NULL)
     {
+      free (process->tables);
       free (process);
       return NULL;
     }
@@ -177,7 +179,7 @@ is_own_port (mach_port_t port)
       if (p->port == port || p->identity == port)
         return true;
       for (unsigned i = 0; i < p->lock_owner_count; i++)
-        if (p->lock_owners[i].port == port)
+        if (p->tables->lock_owners[i].port == port)
           return true;
     }
   return false;
@@ -349,11 +351,11 @@ process_changed (struct process *process)
 void
 process_drop_lock_owner (struct process *process, unsigned index)
 {
-  struct lock_owner *owner = &process->lock_owners[index];
+  struct lock_owner *owner = &process->tables->lock_owners[index];
 
   mach_port_mod_refs (mach_task_self (), owner->port, MACH_PORT_RIGHT_RECEIVE, -1);
   drop (&owner->server);
-  *owner = process->lock_owners[--process->lock_owner_count];
+  *owner = process->tables->lock_owners[--process->lock_owner_count];
 }
 
 void
@@ -381,6 +383,7 @@ process_free (struct process *process)
       process_leave_children (process);
     }
   mach_port_mod_refs (mach_task_self (), process->port, MACH_PORT_RIGHT_RECEIVE, -1);
+  free (process->tables);
   free (process);
 }
 

@@ -42,6 +42,25 @@ struct usage
   int64_t user, system, resident;
 };
 
+/* The long parts of a process.  Most requests search all processes, and each page costs time.  */
+struct process_tables
+{
+  struct unsent_signal
+  {
+    int code, sender, user, status;
+    unsigned user_ticks, system_ticks;
+    uint64_t stamp;
+    int serial;                  /* of a sent one */
+  } unsent[SIGNAL_STANDARD_END]; /* the siginfo of unsent and sent signals */
+  char executable[HURD_NAME_SIZE];
+  char next_executable[HURD_NAME_SIZE]; /* of the program that the process is about to execute */
+  struct lock_owner
+  {
+    mach_port_t server; /* send right to a file server's identity; null: all other servers */
+    mach_port_t port;   /* receive right; that server knows the process by it */
+  } lock_owners[PROC_LOCK_SERVERS_MAX + 1];
+};
+
 struct process
 {
   struct process *next;
@@ -76,21 +95,12 @@ struct process
   unsigned sent_signals; /* bit N: the task has not confirmed signal N, so an exec would lose it */
   int last_serial;       /* of the signals that were sent to the process; see signal_message.h */
   uint64_t continue_stamp; /* of the latest SIGCONT that went through this server */
-  struct unsent_signal
-  {
-    int code, sender, user, status;
-    unsigned user_ticks, system_ticks;
-    uint64_t stamp;
-    int serial;                  /* of a sent one */
-  } unsent[SIGNAL_STANDARD_END]; /* their siginfo */
-  bool executes;                 /* it has announced an exec; SIGCHLD waits for the outcome */
-  uint64_t program;              /* the number that owners.c has given its present program, or 0 */
-  unsigned waits;                /* how many requests of this process wait, see wait.c */
+  bool executes;           /* it has announced an exec; SIGCHLD waits for the outcome */
+  uint64_t program;        /* the number that owners.c has given its present program, or 0 */
+  unsigned waits;          /* how many requests of this process wait, see wait.c */
   struct usage ended_tasks, task_usage, children; /* see usage.c */
   unsigned usage_answers;  /* that its task on another machine still owes; see usage_ask */
   vm_address_t argv, envp; /* addresses in the task; 0 if unknown */
-  char executable[HURD_NAME_SIZE];
-  char next_executable[HURD_NAME_SIZE]; /* of the program that the process is about to execute */
   /* A send right to a port of the machine where the process runs; null means this machine.  */
   mach_port_t machine;
   char machine_name[PROC_MACHINE_NAME_SIZE];
@@ -105,11 +115,7 @@ struct process
   bool is_abandoned;       /* its job runs again when this process has ended */
   unsigned missed_signals; /* bit N: nobody knows whether the other machine has taken signal N */
   unsigned lock_owner_count;
-  struct lock_owner
-  {
-    mach_port_t server; /* send right to a file server's identity; null: all other servers */
-    mach_port_t port;   /* receive right; that server knows the process by it */
-  } lock_owners[PROC_LOCK_SERVERS_MAX + 1];
+  struct process_tables *tables;
 };
 
 struct proc_server
