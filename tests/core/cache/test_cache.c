@@ -195,14 +195,15 @@ half_a_liar (void **state)
   promises_free (promises);
 }
 
-/* Returns the exit status of the simulator with CANARY, which may be 0.  */
+/* Returns the exit status of the simulator with CANARY, which may be 0.  The limit is one of
+   processor time, because this test runs at a low priority.  */
 static int
 simulate (int canary, const char *options)
 {
   char program[50] = "bin/sim-cache", command[200];
   if (canary)
     snprintf (program, sizeof program, "canary/cache-%d", canary);
-  snprintf (command, sizeof command, "timeout 120 build/host/%s %s %s", program, options,
+  snprintf (command, sizeof command, "ulimit -t 120; build/host/%s %s %s", program, options,
             canary ? ">/dev/null 2>&1" : "");
   int status = system (command);
   return WIFEXITED (status) ? WEXITSTATUS (status) : -1;
