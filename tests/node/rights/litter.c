@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* Sends memory to the port by which netmsg knows a peer's program.  Prints "freed" once the machine
    has that memory back.  */
+#include <err.h>
 #include <mach.h>
 #include <stdio.h>
 #include <string.h>
@@ -47,12 +48,12 @@ main (void)
   mach_port_t *ports;
 
   if (mach_ports_lookup (mach_task_self (), &ports, &count) != KERN_SUCCESS)
-    return 1;
+    errx (1, "no registered port");
   for (int i = 0; i < MESSAGES; i++)
     if (send_memory (ports[0]) != MACH_MSG_SUCCESS)
-      return 1;
+      errx (1, "message %d is not sent", i);
   for (int i = 0; i < LOOKS; i++, usleep (LOOK_US))
     if (free_bytes () + MESSAGE_BYTES > before)
       return puts ("freed") < 0;
-  return 1;
+  errx (1, "%lu KiB are still in use", (before - free_bytes ()) >> 10);
 }
