@@ -19,7 +19,7 @@ static int
 run (const char *arguments, char *output, size_t bytes)
 {
   char command[8192];
-  snprintf (command, sizeof command, "timeout 60 %s/%s", directory, arguments);
+  snprintf (command, sizeof command, "ulimit -t 60; %s/%s", directory, arguments);
   FILE *pipe = popen (command, "r");
   assert_non_null (pipe);
   size_t n = fread (output, 1, bytes - 1, pipe);

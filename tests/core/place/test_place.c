@@ -258,7 +258,7 @@ canaries (void **state)
     {
       char command[100];
       snprintf (command, sizeof command,
-                "timeout 60 build/host/canary/place-%d --worlds 300 >/dev/null 2>&1", i);
+                "ulimit -t 60; build/host/canary/place-%d --worlds 300 >/dev/null 2>&1", i);
       int status = system (command);
       if (!WIFEXITED (status) || WEXITSTATUS (status) != 1)
         fail_msg ("the simulator does not catch canary %d", i);
