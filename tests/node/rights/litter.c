@@ -5,6 +5,7 @@
 #include <mach.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
@@ -34,8 +35,10 @@ send_memory (mach_port_t port)
                           .msgt_number = MESSAGE_BYTES,
                           .msgt_deallocate = TRUE } };
 
-  vm_allocate (mach_task_self (), &message.data, MESSAGE_BYTES, TRUE);
-  memset ((void *)message.data, 1, MESSAGE_BYTES);
+  /* The kernel could join vm_allocate's memory with a neighbour, which would keep the pages.  */
+  void *data
+      = mmap (NULL, MESSAGE_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  message.data = (vm_address_t)memset (data, 1, MESSAGE_BYTES);
   return mach_msg (&message.header, MACH_SEND_MSG | MACH_SEND_TIMEOUT, sizeof message, 0,
                    MACH_PORT_NULL, SEND_MS, MACH_PORT_NULL);
 }
