@@ -139,13 +139,6 @@ limits_crowds_stack (vm_address_t address, size_t bytes)
   return address < top && address + bytes > top - STACK_BYTES_MAX - STACK_GAP_BYTES;
 }
 
-void
-posix_main_stack (unsigned long *top, size_t *bytes)
-{
-  *top = posix_startup.stack_base + posix_startup.stack_size;
-  *bytes = posix_startup.stack_size;
-}
-
 int
 limits_descriptors (void)
 {

@@ -13,8 +13,6 @@ extern struct rlimit resource_limits[RLIM_NLIMITS];
 bool limits_resize_stack (rlim_t bytes);
 /* Tells whether BYTES at ADDRESS would take room into which the main stack can grow.  */
 bool limits_crowds_stack (vm_address_t address, size_t bytes);
-/* Tells the end of the main stack and its size, for musl's pthread_getattr_np.  */
-void posix_main_stack (unsigned long *top, size_t *bytes);
 /* Returns RLIMIT_NOFILE: each descriptor must be below this number.  */
 int limits_descriptors (void);
 /* Tells whether the process may map BYTES.  REPLACED is their address if they take the place of
