@@ -59,7 +59,7 @@ mach_port_t entrance_known_root (const struct entrance *entrance,
                                  const struct requester *requester);
 
 /* Asks the server of ROOTED, which stays the caller's, for no more access than REQUESTER has there.
-   *FILE is then a new right.  An error is that of the server, and the caller then gets no right.  */
+   *FILE is then a new right.  An error is that of the server, and the caller gets no right.  */
 kern_return_t entrance_restrict (mach_port_t rooted, const struct requester *requester,
                                  mach_port_t *file);
 
