@@ -11,7 +11,7 @@
 
 /* The users' lead lets some 15 requests go first, and more on a faster machine.  */
 enum { REQUESTS = 64, PIECE_BYTES = 1 << 20, PIECES = 16, ANSWER_MS = 30000, FLOODS_MS = 1500 };
-enum { FILL_MS = 50 };
+enum { PIECES_MIN = 4, FILL_MS = 300 };
 
 struct flood
 {
@@ -59,7 +59,8 @@ most_awaited (const struct flood *flood)
   return most;
 }
 
-/* A slow machine gets a shorter file, whose copy still takes long.  */
+/* A slow machine gets a shorter file.  Its copy must still be most of a request's work, or the
+   users stay below their part of the time and never rest.  */
 static error_t
 fill (file_t file)
 {
@@ -68,7 +69,7 @@ fill (file_t file)
   error_t error = 0;
   memset (data, 'x', sizeof data);
   long end_ms = now_ms () + FILL_MS;
-  for (int i = 0; i < PIECES && !error && (i == 0 || now_ms () < end_ms); i++)
+  for (int i = 0; i < PIECES && !error && (i < PIECES_MIN || now_ms () < end_ms); i++)
     error = io_write (file, data, sizeof data, -1, &written);
   return error;
 }
