@@ -21,6 +21,8 @@ equal "three nodes have six slots" 6 "$(on 1 'spread -n')"
 on 1 'mkdir -p /n/liar/servers && ln -s /n/node2/servers/spread /n/node3/servers/exec /n/liar/servers && spread -n' >/dev/null 2>&1 ||
 	bail_out "node 1 has a mount that lies"
 passes "all slots are free" within 10 idle '0/2 0/2 0/2'
+# QEMU needs seconds for a node's first program from another node.
+on 1 'on -a "uname -n; sed -n 6p /etc/hostname"' >/dev/null || bail_out "all nodes run a program"
 on 1 'mkfifo /tmp/gate' || bail_out "node 1 has a pipe at which programs wait for the sixth"
 equal "programs run on all nodes, also if a mount poses as one of them" 'node1 node2 node3' \
 	"$(six 'exec 3<>/tmp/gate; [ -z "$(sed -n 6p /tmp/six)" ] || printf "\n\n\n\n\n\n" >&3; read _ <&3')"
