@@ -357,6 +357,8 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
 
   if (member == NULL)
     return WIRE_EPERM;
+  if (control_would_refuse (service, request))
+    return MIG_BAD_ARGUMENTS;
   bool is_foreign = sets_foreign_translator (service, member, request);
   if (misuses_parent (service, member, request) || invents_parent (service, member, request)
       || misuses_reply (service, member->peer, request) || is_stray_read (service, member, request)

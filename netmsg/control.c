@@ -341,6 +341,15 @@ forward_to_underlying (mach_msg_header_t *request)
     unsent_destroy (request, result);
 }
 
+bool
+control_would_refuse (const struct service *service, const mach_msg_header_t *request)
+{
+  mach_port_t to = request->msgh_remote_port;
+
+  return (to == service->control || to == service->visitor || to == service->filesystem)
+         && refuse_count_rights (request) > REQUEST_RIGHTS_MAX;
+}
+
 static boolean_t
 demultiplex (mach_msg_header_t *request, mach_msg_header_t *reply)
 {

@@ -212,6 +212,9 @@ char *status_report (struct service *service, bool counters, size_t *bytes);
 
 /* Creates the control ports and sets the translator.  False: COMPLAINT has the reason.  */
 bool control_attach (struct service *service, struct complaint *complaint);
+/* Tells whether REQUEST, which is not sent yet, has too many rights for the control port that it
+   goes to.  That port's thread could keep them for ever (refuse_crowd).  */
+bool control_would_refuse (const struct service *service, const mach_msg_header_t *request);
 /* Answers requests, and does not return.  */
 void control_serve (struct service *service);
 

@@ -13,6 +13,7 @@
 #define CROWD_TAKEN 16384 /* rights that one message can carry */
 #define CROWD_MAX 70000
 #define CROWD_FOR_ROUNDS (3 * PROXIES_DEPARTURES_MAX) /* see mach/bridge_rounds.c */
+#define BOX_NETMSG "/n1/servers/netmsg"               /* as tests/cluster/rights.sh mounts it */
 
 /* The kernel counts at most 65534 references to a name. PORT is sent so often that the receiver
    GRAVE exceeds that number. A right that the box keeps must survive.  */
@@ -73,19 +74,21 @@ a_right_is_there_too_often_at_netmsg_itself (void)
   return a_crowd_leaves_a_right_alone (netmsg, CROWD_MAX);
 }
 
-/* Sends TO a message with NUMBER rights, which are null except for one.  */
+/* Sends TO a message with NUMBER rights.  COPIES of them lead to one port, the others are null.  */
 static bool
-a_refused_crowd_loses_its_right (mach_port_t to, unsigned number)
+a_refused_crowd_loses_its_right (mach_port_t to, unsigned number, unsigned copies)
 {
   static mach_port_t rights[CROWD_MAX];
   mach_port_t port = new_pair ();
   int32_t value;
 
   request_notice (port, MACH_NOTIFY_NO_SENDERS, port);
-  rights[0] = port;
+  for (unsigned i = 0; i < number; i++)
+    rights[i] = i < copies ? port : MACH_PORT_NULL;
   message_begin (&message, ID_PLAIN);
-  message_add_rights (&message, rights, number, MACH_MSG_TYPE_MOVE_SEND, false);
+  message_add_rights (&message, rights, number, MACH_MSG_TYPE_COPY_SEND, false);
   CHECK (message_send (&message, to, MACH_PORT_NULL, WAIT_MS) == MACH_MSG_SUCCESS);
+  drop (port);
   CHECK (arrived (port, WAIT_MS, &value) == MACH_NOTIFY_NO_SENDERS);
   destroy_receive (port);
   return true;
@@ -95,10 +98,21 @@ static bool
 netmsg_keeps_no_right_of_a_refused_crowd (void)
 {
   mach_port_t netmsg = file_name_lookup ("/servers/netmsg", O_RDONLY, 0);
-  bool lost = a_refused_crowd_loses_its_right (netmsg, CROWD_SMALL);
+  bool lost = a_refused_crowd_loses_its_right (netmsg, CROWD_SMALL, 1);
 
   drop (netmsg);
-  return lost && a_refused_crowd_loses_its_right (box, CROWD_TAKEN + 1);
+  return lost && a_refused_crowd_loses_its_right (box, CROWD_TAKEN + 1, 1);
+}
+
+static bool
+netmsg_keeps_no_right_of_a_peers_crowd (void)
+{
+  mach_port_t netmsg = file_name_lookup (BOX_NETMSG, O_RDONLY, 0);
+
+  CHECK (netmsg != MACH_PORT_NULL);
+  CHECK (a_refused_crowd_loses_its_right (netmsg, CROWD_TAKEN, CROWD_TAKEN));
+  drop (netmsg);
+  return true;
 }
 
 /* netmsg passes a sound io_stat on to the file below its node.  */
@@ -211,6 +225,7 @@ const struct test crowd_tests[] = {
   TEST (a_right_is_there_too_often_in_a_message),
   TEST_OF_NODES (a_right_is_there_too_often_at_netmsg_itself),
   TEST_OF_NODES (netmsg_keeps_no_right_of_a_refused_crowd),
+  TEST_OF_NODES (netmsg_keeps_no_right_of_a_peers_crowd),
   TEST_OF_NODES (netmsg_passes_on_no_stat_with_memory),
   TEST_OF_NODES (only_few_proxies_leave_their_set_at_once),
   TEST_OF_NODES (many_ports_move_and_die_together),
