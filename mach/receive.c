@@ -85,3 +85,16 @@ receiver_next (struct receiver *receiver, mach_port_t from, mach_msg_option_t op
         return MACH_MSG_SUCCESS;
     }
 }
+
+mach_msg_return_t
+receiver_await (mach_port_t from, mach_msg_timeout_t timeout_ms)
+{
+  mach_msg_header_t header; /* the kernel writes only the size */
+  mach_msg_return_t result;
+
+  do
+    result = mach_msg (&header, MACH_RCV_MSG | MACH_RCV_LARGE | MACH_RCV_TIMEOUT, 0, 0, from,
+                       timeout_ms, MACH_PORT_NULL);
+  while (result == MACH_RCV_INTERRUPTED);
+  return result == MACH_RCV_TOO_LARGE ? MACH_MSG_SUCCESS : result;
+}

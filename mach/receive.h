@@ -29,4 +29,8 @@ void receiver_free (struct receiver *receiver);
 mach_msg_return_t receiver_next (struct receiver *receiver, mach_port_t from,
                                  mach_msg_option_t option, mach_msg_timeout_t timeout_ms);
 
+/* Waits at most TIMEOUT_MS until a message is queued at FROM, and leaves it there.  So its rights
+   do not enter the task yet.  Errors are those of receiver_next.  */
+mach_msg_return_t receiver_await (mach_port_t from, mach_msg_timeout_t timeout_ms);
+
 #endif

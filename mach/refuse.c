@@ -9,8 +9,8 @@
 #include <sys/param.h>
 
 /* An upper limit for our own references to one name: the engine's, those of one message that is
-   being converted, those of messages that wait for their memory or the driver, and those of
-   messages that threads send or the driver forwards.  */
+   converted or received in the bridge, those of messages that wait for their memory or the driver,
+   and those of messages that threads send or the driver forwards.  */
 #define OUR_REFERENCES_MAX                                                      \
   (WIRE_RIGHTS_MAX + BRIDGE_TOUCHED_RIGHTS_MAX + BRIDGE_KEPT_RIGHTS_MAX         \
    + (BRIDGE_CALLERS_MAX + BRIDGE_SENDERS_MAX) * (BRIDGE_THREAD_RIGHTS_MAX + 2) \
@@ -124,6 +124,13 @@ destroy_body (mach_msg_header_t *message, mach_port_t *names)
     give_back_all (names, count);
 }
 
+static void
+forget_body (mach_msg_header_t *message)
+{
+  message->msgh_bits &= ~MACH_MSGH_BITS_COMPLEX;
+  message->msgh_size = sizeof *message;
+}
+
 void
 refuse_crowd (mach_msg_header_t *message, unsigned rights)
 {
@@ -135,8 +142,7 @@ refuse_crowd (mach_msg_header_t *message, unsigned rights)
   names = malloc (count * sizeof *names);
   destroy_body (message, names);
   free (names);
-  message->msgh_bits &= ~MACH_MSGH_BITS_COMPLEX;
-  message->msgh_size = sizeof *message;
+  forget_body (message);
 }
 
 /* Leaves null rights in their places, because mach_msg_destroy must get none (carried_port.h).  */
@@ -165,4 +171,16 @@ refuse_message (mach_msg_header_t *message)
   if (message->msgh_bits & MACH_MSGH_BITS_COMPLEX)
     destroy_receive_rights (message);
   mach_msg_destroy (message);
+}
+
+void
+refuse_body (mach_msg_header_t *message)
+{
+  mach_msg_header_t header = *message;
+
+  message->msgh_bits &= MACH_MSGH_BITS_COMPLEX;
+  message->msgh_remote_port = message->msgh_local_port = MACH_PORT_NULL;
+  refuse_message (message);
+  *message = header;
+  forget_body (message);
 }

@@ -18,8 +18,12 @@ uint64_t refuse_count_rights (const mach_msg_header_t *message);
    with thousands of references may keep them.  */
 void refuse_message (mach_msg_header_t *message);
 
+/* The same for the body alone; an empty message stays.  The caller must have been in the bridge
+   since before it received MESSAGE.  Otherwise the kernel may not have counted the rights.  */
+void refuse_body (mach_msg_header_t *message);
+
 /* If the body of MESSAGE has more than RIGHTS rights, destroys the body and leaves an empty
-   message.  */
+   message.  Any thread may call this, so a name with thousands of references keeps them.  */
 void refuse_crowd (mach_msg_header_t *message, unsigned rights);
 
 #endif

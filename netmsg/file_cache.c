@@ -437,7 +437,7 @@ take_answer (struct file_caches *caches, struct pending *pending, mach_msg_heade
   struct member *member = needed ? sessions_by_port (caches->service, pending->file) : NULL;
 
   if (needed) /* the rights of waiting answers would count in no limit */
-    refuse_crowd (message, 0);
+    refuse_body (message);
   if (member != NULL && !is_too_long (pending, message))
     touching = malloc (sizeof *touching + message->msgh_size);
   if (touching == NULL)
@@ -480,7 +480,8 @@ take_message (struct file_caches *caches, mach_msg_header_t *message)
   struct pending *pending = map_get (&caches->pending, port);
   struct file_cache *cache = caches->first;
 
-  refuse_crowd (message, FILE_ANSWER_RIGHTS_MAX);
+  if (refuse_count_rights (message) > FILE_ANSWER_RIGHTS_MAX)
+    refuse_body (message);
   while (cache != NULL && cache->recalls != port)
     cache = cache->next;
   if (pending != NULL)
@@ -511,9 +512,10 @@ receive (void *argument)
 
   while (result == MACH_MSG_SUCCESS || result == MACH_RCV_TIMED_OUT)
     {
-      result = receiver_next (receiver, caches->set, MACH_RCV_TIMEOUT,
-                              waits ? FILE_RETURN_PAUSE_MS : FILE_LOOK_MS);
+      result = receiver_await (caches->set, waits ? FILE_RETURN_PAUSE_MS : FILE_LOOK_MS);
       bridge_enter (caches->service->bridge);
+      if (result == MACH_MSG_SUCCESS) /* only now, for refuse_body */
+        result = receiver_next (receiver, caches->set, MACH_RCV_TIMEOUT, 0);
       if (result == MACH_MSG_SUCCESS)
         take_message (caches, receiver->buffer);
       file_writes_tick (caches);

@@ -42,6 +42,9 @@ done
 fails_with "the C library takes no such name from a local server" 4 'I/O error' 'ls -a /photos'
 on 4 'netmsg stop; netmsg -s /id' && on 1 'settrans -afg /fourth netmsg node4' || bail_out "node 1 mounts a false server"
 equal "a mount's cache passes on no answer with a false id" 'error 5' "$(on 1 "$false_name /fourth")"
+on 4 "$false_name /crowd name crowd >/tmp/crowd & await-text ready /tmp/crowd; netmsg stop; netmsg -s /crowd" &&
+	on 1 "settrans -afg /fourth netmsg node4; $false_name /fourth" >/dev/null || bail_out "node 1 gets a crowd of rights"
+passes "... and keeps no right of an answer that has thousands" on 4 'await-text ended /tmp/crowd'
 
 # Node 3's new server knows no promises, so its netmsg follows node 2's paths name by name.
 {

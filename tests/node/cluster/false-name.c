@@ -1,18 +1,20 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later */
 /* false-name DIRECTORY NAME [TRICK]: serves DIRECTORY, lists NAME in it, and prints a line when
-   ready.  TRICK hides the name from a careless check: `id', `type' or `length'.
+   ready.  TRICK hides the name from a careless check: `id', `type' or `length'.  The trick
+   `crowd' lists rights instead of a name, and prints another line once they have all ended.
    false-name DIRECTORY: prints the first name in DIRECTORY, without the C library's checks.  */
 #include "tests/node/posix/false_server.h"
 #include "tests/node/posix/silent.h"
 
 #include <fcntl.h>
 #include <hurd/fs.h>
+#include <mach/notify.h>
 #include <stdio.h>
 
 enum { FILE_NOTICE_CHANGES = 20010, DIR_NOTICE_CHANGES = 20026 };
 enum { DIR_READDIR = 20019, FILE_REPARENT = 20031 };
 enum { IO_STAT = 21013, IO_RESTRICT_AUTH = 21015, IO_IDENTITY = 21029 };
-enum { ENTRY_BYTES = 64, ERRNO_MASK = 0xffff };
+enum { ENTRY_BYTES = 64, CROWD_RIGHTS = 16384, ERRNO_MASK = 0xffff };
 
 static int
 print_first_name (const char *path)
@@ -76,6 +78,30 @@ reply_port (const mach_msg_header_t *request, mach_port_t port)
   mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
 }
 
+/* Answers REQUEST with many rights to a new port.  NOTIFY gets its no-senders notification.  */
+static void
+reply_crowd (const mach_msg_header_t *request, mach_port_t notify)
+{
+  static mach_port_t rights[CROWD_RIGHTS];
+  mach_port_t port = mach_reply_port (), previous;
+  struct
+  {
+    mig_reply_header_t head;
+    mach_msg_type_t type;
+    mach_port_t *rights;
+  } reply = { .type = ITEM (MACH_MSG_TYPE_MAKE_SEND, 32, CROWD_RIGHTS), .rights = rights };
+
+  for (int i = 0; i < CROWD_RIGHTS; i++)
+    rights[i] = port;
+  mach_port_request_notification (mach_task_self (), port, MACH_NOTIFY_NO_SENDERS, 1, notify,
+                                  MACH_MSG_TYPE_MAKE_SEND_ONCE, &previous);
+  mig_reply_setup (request, &reply.head.Head);
+  reply.head.Head.msgh_bits |= MACH_MSGH_BITS_COMPLEX;
+  reply.head.RetCode = 0;
+  reply.type.msgt_inline = FALSE;
+  mach_msg (&reply.head.Head, MACH_SEND_MSG, sizeof reply, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -84,6 +110,7 @@ main (int argc, char **argv)
 
   if (argc < 3)
     return print_first_name (argv[1]);
+  const char *trick = argv[3] ?: "";
   if (file_set_translator (file_name_lookup (argv[1], O_CREAT, 0666), 0, FS_TRANS_SET, 0, NULL, 0,
                            own, MACH_MSG_TYPE_COPY_SEND))
     return 1;
@@ -96,7 +123,13 @@ main (int argc, char **argv)
         reply_lookup (&request->head, FS_RETRY_NORMAL, "", own);
         break;
       case DIR_READDIR: /* the first item is the number of the first entry */
-        reply_entry (&request->head, request->right.name == 0 ? argv[2] : NULL, argv[3] ?: "");
+        if (strcmp (trick, "crowd") == 0)
+          reply_crowd (&request->head, own);
+        else
+          reply_entry (&request->head, request->right.name == 0 ? argv[2] : NULL, trick);
+        break;
+      case MACH_NOTIFY_NO_SENDERS:
+        dprintf (STDOUT_FILENO, "ended\n");
         break;
       case FILE_REPARENT:
       case IO_RESTRICT_AUTH:
