@@ -45,6 +45,8 @@ give_to_engine (struct bridge *bridge, uint32_t number, mach_msg_header_t *heade
     step_out_for_a_moment (bridge);
   if (status != DR_OK)
     {
+      bridge->driver.log (bridge->driver.ctx,
+                          "a message was lost: it is malformed, or has too many rights or regions");
       refuse_message (header);
       return false;
     }

@@ -415,7 +415,7 @@ bridge_touch_first (struct bridge *bridge, struct proxy *proxy, mach_msg_header_
   if (rights > 0 && rights + bridge->touched_rights > rights_max (rights, at_once)
       && !is_kernels_return (bridge, proxy, message))
     {
-      lose (bridge, proxy, message, "too many rights wait for the pagers of out-of-line memory");
+      lose (bridge, proxy, message, "too many rights would wait for out-of-line memory");
       return true;
     }
   bridge->touched_rights += rights;
