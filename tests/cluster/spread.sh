@@ -166,6 +166,6 @@ passes "node 2 dies, and all six end as they should" within $((peer_timeout_s + 
 equal "... and none overwrites the output of another" '1 2 3 4 5 6' "$(on 1 'sort /tmp/output' | xargs)"
 contains "... for some ran twice" '^node2 node1$' "$(on 1 'for f in /tmp/ran*; do echo $(cat $f); done')"
 start=$(now_ms)
-equal "a dead node gets no programs" node1 "$(six 'sleep 1' | tail -n 1)" # netmsg may say before that node 2 does not answer
+equal "a dead node gets no programs" node1 "$(six 'sleep 1')"
 at_most "... and delays none" $((peer_timeout_s + slack_s)) $(($(now_ms) - start))
 finish
