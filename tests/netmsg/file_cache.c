@@ -79,7 +79,7 @@ workers_submit_for (struct workers *workers, struct job_owner *owner, struct job
 }
 
 void
-refuse_crowd (mach_msg_header_t *message, unsigned rights)
+refuse_body (mach_msg_header_t *message)
 {
 }
 
