@@ -197,6 +197,18 @@ rename_across (const struct last_name *old, const struct last_name *new, int exc
   return exclusive && exclusive != HURD_RENAME_EXCHANGE ? HURD_EEXIST : 0;
 }
 
+/* A slash at the end of either path demands that a rename moves a directory.  In an exchange, each
+   slash speaks of its own file.  */
+static int
+check_slashes (const struct last_name *old, const struct last_name *new, int exclusive)
+{
+  int error = old->slash ? check_directory_name (old) : 0;
+
+  if (error == 0 && new->slash)
+    error = check_directory_name (exclusive == HURD_RENAME_EXCHANGE ? new : old);
+  return error;
+}
+
 static long
 rename_between (int old_dirfd, const char *old_path, int new_dirfd, const char *new_path,
                 int exclusive)
@@ -209,10 +221,8 @@ rename_between (int old_dirfd, const char *old_path, int new_dirfd, const char *
   error = path_lookup_last (new_dirfd, new_path, &new);
   if (error == 0)
     {
-      if (is_fixed (&old) || is_fixed (&new))
-        error = HURD_EBUSY;
-      else if (old.slash || new.slash) /* a slash at the end of either path demands a directory */
-        error = check_directory_name (&old);
+      error
+          = is_fixed (&old) || is_fixed (&new) ? HURD_EBUSY : check_slashes (&old, &new, exclusive);
       if (error == 0)
         error
             = PERSISTENT (dir_rename (old.directory, old.name, new.directory, new.name, exclusive));

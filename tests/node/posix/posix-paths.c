@@ -192,15 +192,23 @@ once (void)
   stat ("file/x", &status);
 }
 
+static long
+exchange (const char *one, const char *other)
+{
+  return syscall (SYS_renameat2, AT_FDCWD, one, AT_FDCWD, other, 2 /* RENAME_EXCHANGE */);
+}
+
 static void
 test_exchange (void)
 {
   struct stat status;
   mkdir ("one", 0755);
   error_of_open ("other", O_CREAT | O_WRONLY);
-  check (syscall (SYS_renameat2, AT_FDCWD, "one", AT_FDCWD, "other", 2 /* RENAME_EXCHANGE */) == 0
-             && stat ("one", &status) == 0 && S_ISREG (status.st_mode) && rmdir ("other") == 0,
+  check (exchange ("one", "other") == 0 && stat ("one", &status) == 0 && S_ISREG (status.st_mode),
          "RENAME_EXCHANGE", "errno %d", errno);
+  check (exchange ("other", "one/") == -1 && errno == ENOTDIR && exchange ("one", "other/") == 0
+             && rmdir ("one") == 0,
+         "... takes a slash only behind a directory", "errno %d", errno);
 }
 
 static void
