@@ -360,7 +360,8 @@ int posix_put_off (void);
 /* Returns whether a request is sent although a signal has come, and then interrupted at once.  A
    system call that has begun again does so.  Under a periodic signal it might otherwise never get
    beyond its first requests.  So does a call that has made other requests first.  An alarm during
-   those would otherwise be used up before the wait that it was meant to end.  */
+   those would otherwise be used up before the wait that it was meant to end.
+   After a late answer, only a call that holds data still insists.  */
 bool posix_insist (void);
 
 /* Makes an RPC that a signal may interrupt.  The server may also return EINTR for another thread's

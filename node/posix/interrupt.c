@@ -55,9 +55,9 @@ posix_insist (void)
 {
   struct posix_thread *self = posix_self ();
 
-  return self->insists
-         = self->stage != CALL_PARTLY_DONE
-           && (self->restarts > 0 || (self->stage == CALL_PREPARED && !has_stalled (self)));
+  return self->insists = self->stage != CALL_PARTLY_DONE
+                         && (self->restarts > 0 || self->stage == CALL_HOLDS_DATA
+                             || (self->stage == CALL_PREPARED && !has_stalled (self)));
 }
 
 void

@@ -69,6 +69,7 @@ struct lock_turn
 enum call_stage {
   CALL_NEW,
   CALL_PREPARED,   /* it has made a request, which may have taken long */
+  CALL_HOLDS_DATA, /* it has read data, which it must read again unless it writes them now */
   CALL_PARTLY_DONE /* it has moved data, so it can return their count */
 };
 

@@ -10,6 +10,22 @@ enum { PART_BYTES = 262144 };
 
 enum { AT_FILE_POSITION = -1 };
 
+/* Writes BYTES of PART to OUT, at OFFSET or AT_FILE_POSITION.  The FIRST part goes out even if a
+   handler has run during its read.  Otherwise a periodic signal could end each try.  */
+static long
+write_part (int out, long offset, const void *part, size_t bytes, bool first)
+{
+  struct posix_thread *self = posix_self ();
+
+  if (first)
+    self->stage = CALL_HOLDS_DATA;
+  long result = offset == AT_FILE_POSITION ? sys_write (out, part, bytes)
+                                           : sys_pwrite64 (out, part, bytes, offset);
+  if (self->stage == CALL_HOLDS_DATA)
+    self->stage = CALL_PREPARED;
+  return result;
+}
+
 /* Copies up to COUNT bytes from OFFSET of IN to OUT, at OUT_OFFSET or AT_FILE_POSITION.  Returns
    how many, or an error if there are none.  */
 static long
@@ -26,10 +42,9 @@ copy (int out, long out_offset, int in, long offset, size_t count)
       void *part = (void *)buffer;
       long got = sys_pread64 (in, part, count - done < PART_BYTES ? count - done : PART_BYTES,
                               offset + (long)done);
+      long at = out_offset == AT_FILE_POSITION ? AT_FILE_POSITION : out_offset + (long)done;
 
-      result = got <= 0                         ? got
-               : out_offset == AT_FILE_POSITION ? sys_write (out, part, got)
-                                                : sys_pwrite64 (out, part, got, out_offset + done);
+      result = got <= 0 ? got : write_part (out, at, part, got, done == 0);
       if (result > 0)
         done += result;
       if (result <= 0 || result < got)

@@ -20,7 +20,13 @@
 #include "silent.h"
 
 enum { RIGHT, WRONG, NO_SUCH_PLACE }; /* exit codes of one try */
-enum { FILE_IDS_BEGIN = 20000, DIR_LOOKUP = 20018, IO_STAT = 21013, GRACE_MS = 500 };
+enum {
+  FILE_IDS_BEGIN = 20000,
+  DIR_LOOKUP = 20018,
+  IO_READ = 21001,
+  IO_STAT = 21013,
+  GRACE_MS = 500
+};
 enum { LOOK_NS = 300000000 };
 
 #define QUEUE "/signal-between"
@@ -233,6 +239,41 @@ try_places (const char *name, bool (*call) (void), bool waits)
          place);
 }
 
+static pthread_t reader;
+
+/* Serves the port at ARGUMENT as /bin/sh, but answers a read only after the reader's handler.  */
+static void *
+serve_late (void *argument)
+{
+  mach_port_t file = file_name_lookup ("/bin/sh", O_RDONLY, 0);
+  struct message request;
+
+  while (receive (*(mach_port_t *)argument, &request, SILENT_LIMIT_MS))
+    {
+      if (request.head.msgh_id == IO_READ && !is_handled)
+        pthread_kill (reader, SIGALRM);
+      while (request.head.msgh_id == IO_READ && !is_handled)
+        usleep (SILENT_LOOK_MS * 1000);
+      forward (&request.head, file);
+    }
+  return NULL;
+}
+
+static void
+test_late_read (void)
+{
+  static mach_port_t server;
+  int ends[2];
+
+  pipe (ends);
+  reader = pthread_self ();
+  server = silent_port ();
+  start_thread (serve_late, &server);
+  long sent = sendfile (ends[1], openport (server, O_RDONLY), &(off_t){}, 100);
+  check (is_handled && sent == 100, "sendfile writes the data of a late read", "%ld, errno %d",
+         sent, errno);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -261,5 +302,7 @@ main (int argc, char **argv)
   try_places ("... the first semop does not fail", use_semaphore, false);
   try_places ("... IPC_RMID frees its memory", remove_semaphore, false);
   check (*late_answers > 0, "some answers were late", "none");
+  is_slow = false;
+  test_late_read ();
   return check_result ("posix-signal-between");
 }
