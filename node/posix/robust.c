@@ -21,6 +21,7 @@
 
 enum { TID_FLAG = 1 << 29, TID_BITS = (1 << 30) - 1 };
 enum { ROBUST_AND_SHARED = 4 | MUTEX_IS_SHARED }; /* in the type of musl's mutex */
+enum { INHERITS_PRIORITY = 8 };                   /* the same */
 
 /* Two members of the mutex that musl does not use.  */
 #define OWNER_NOTE __u.__vi[3] /* the owner's home node, above the lowest bits of its id */
@@ -167,6 +168,13 @@ pthread_mutex_trylock (pthread_mutex_t *mutex)
 int
 pthread_mutex_timedlock (pthread_mutex_t *mutex, const struct timespec *until)
 {
+  /* musl checks the time only for other mutexes.  It would loop for ever if futex refused it.  */
+  if (mutex->_m_type & INHERITS_PRIORITY && until
+      && (until->tv_nsec < 0 || until->tv_nsec >= NS_PER_SECOND))
+    {
+      int error = pthread_mutex_trylock (mutex);
+      return error == EBUSY ? EINVAL : error;
+    }
   return is_robust (mutex) ? lock_robust (mutex, turn_lock_mutex, until, ETIMEDOUT)
                            : turn_lock_mutex (mutex, until);
 }

@@ -476,6 +476,13 @@ test_inheriting_mutex (void)
   pthread_mutex_unlock (&inheriting);
   pthread_join (thread, &bad);
   check (made == 0 && bad == NULL, "priority-inheriting-mutex", "%d, %ld", made, (long)bad);
+
+  const struct timespec invalid = { .tv_nsec = 1000000000 };
+  int when_free = pthread_mutex_timedlock (&inheriting, &invalid);
+  int when_taken = pthread_mutex_timedlock (&inheriting, &invalid);
+  check (when_free == 0 && when_taken == EINVAL, "... refuses an invalid time if it must wait",
+         "%d, %d", when_free, when_taken);
+  pthread_mutex_unlock (&inheriting);
 }
 
 static bool
