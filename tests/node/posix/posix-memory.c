@@ -165,6 +165,10 @@ test_hints_and_flags (void)
   test_hint ("mmap follows a hint if that place is free", MAP_PRIVATE | MAP_ANONYMOUS, -1);
   test_hint ("... also for a copy of a file", MAP_PRIVATE, fd);
   test_hint ("... and for a shared file", MAP_SHARED_VALIDATE, fd);
+  char *low = mmap ((char *)(2 * PAGE), PAGE, PROT_READ, MAP_PRIVATE, fd, 0);
+  check (low != MAP_FAILED && low >= (char *)(16 * PAGE), "mmap keeps the first 64 KiB free", "%p",
+         low);
+  munmap (low, PAGE);
   check (mmap (NULL, PAGE, PROT_READ, MAP_SHARED_VALIDATE | MAP_SYNC, fd, 0) == MAP_FAILED
              && errno == EOPNOTSUPP,
          "MAP_SHARED_VALIDATE refuses MAP_SYNC", "errno %d", errno);
