@@ -40,6 +40,7 @@ struct detaching
   int patience_ms; /* time left to wait for probes that have not come back */
   struct taken *taken;
   size_t count, room;
+  size_t last_found; /* the index of the taken right that the last probe came to */
   struct own_send_once *own;
   /* The receive rights in the task's messages.  A probe would not come back from these ports.  */
   struct map carried;

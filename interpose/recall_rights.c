@@ -7,19 +7,28 @@
 
 #include <stdlib.h>
 
-/* Returns the task's own port that a probe came to, or NULL.  LIKELY is looked at first; it may be
-   NULL.  */
+/* Tells whether a probe came to the taken right with this INDEX, which may lie outside.  */
+static bool
+has_probe (struct detaching *detaching, size_t index)
+{
+  return index < detaching->count && detaching->taken[index].change != NULL
+         && detaching_fetch (detaching, &detaching->taken[index]);
+}
+
+/* Returns the task's own port that a probe came to, or NULL.  The search spreads from LIKELY, or
+   from the last find if that is NULL.  Ports that were made together mostly have near names, so
+   thousands of requests need no thousands of looks each.  */
 static const struct taken *
 find_own (struct detaching *detaching, const struct taken *likely)
 {
-  if (likely != NULL && likely->change != NULL && detaching_fetch (detaching, likely))
-    return likely;
-  for (size_t i = 0; i < detaching->count; i++)
-    {
-      const struct taken *taken = &detaching->taken[i];
+  size_t start = likely != NULL ? (size_t)(likely - detaching->taken) : detaching->last_found;
 
-      if (taken->change != NULL && detaching_fetch (detaching, taken))
-        return taken;
+  for (size_t distance = 0; distance < detaching->count; distance++)
+    {
+      if (has_probe (detaching, start + distance))
+        return &detaching->taken[detaching->last_found = start + distance];
+      if (distance > 0 && has_probe (detaching, start - distance))
+        return &detaching->taken[detaching->last_found = start - distance];
     }
   return NULL;
 }
