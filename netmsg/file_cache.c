@@ -436,7 +436,8 @@ take_answer (struct file_caches *caches, struct pending *pending, mach_msg_heade
   struct touching *touching = NULL;
   struct member *member = needed ? sessions_by_port (caches->service, pending->file) : NULL;
 
-  if (needed) /* the rights of waiting answers would count in no limit */
+  /* The rights of waiting answers would count in no limit.  */
+  if (needed && refuse_count_rights (message) > 0)
     refuse_body (message);
   if (member != NULL && !is_too_long (pending, message))
     touching = malloc (sizeof *touching + message->msgh_size);

@@ -78,9 +78,16 @@ workers_submit_for (struct workers *workers, struct job_owner *owner, struct job
   job->run (job);
 }
 
+uint64_t
+refuse_count_rights (const mach_msg_header_t *message)
+{
+  return 0;
+}
+
 void
 refuse_body (mach_msg_header_t *message)
 {
+  fail_msg ("an answer without rights has lost its memory");
 }
 
 uint64_t
