@@ -17,7 +17,7 @@ has_probe (struct detaching *detaching, size_t index)
 
 /* Returns the task's own port that a probe came to, or NULL.  The search spreads from LIKELY, or
    from the last find if that is NULL.  Ports that were made together mostly have near names, so
-   thousands of requests need no thousands of looks each.  */
+   the search is usually short.  */
 static const struct taken *
 find_own (struct detaching *detaching, const struct taken *likely)
 {
