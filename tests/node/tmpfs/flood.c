@@ -2,9 +2,7 @@
 /* Lets two users send many long requests at once, and asks as root behind them.  */
 #include "check.h"
 
-#include <pthread.h>
 #include <string.h>
-#include <sys/param.h>
 #include <mach.h>
 
 #include "tests/node/clock.h"
@@ -12,51 +10,43 @@
 /* The users' lead lets some 15 requests go first, and more on a faster machine.  */
 enum { REQUESTS = 64, PIECE_BYTES = 1 << 20, PIECES = 16, ANSWER_MS = 30000, FLOODS_MS = 1500 };
 enum { PIECES_MIN = 4, FILL_MS = 300 };
+enum { STAT_ID = 21013, STAT_ANSWER_ID = STAT_ID + 100 };
 
-struct flood
+static void
+send_stat_request (file_t file, mach_port_t reply)
 {
-  mach_port_t reply;
-  _Atomic int answered;
-  int mapped; /* of the answers, those that bring an object */
-  _Atomic bool is_over;
-};
+  mach_msg_header_t request = {
+    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
+    .msgh_remote_port = file,
+    .msgh_local_port = reply,
+    .msgh_id = STAT_ID,
+  };
+  mach_msg (&request, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
 
-/* Counts and destroys the answers to the flood.  So the server's copies end at once.  */
-static void *
-take_answers (void *argument)
+/* Destroys the answers at REPLY as they come, so that the server's copies end.  Returns how many
+   came before root's, or -1 if one did not come or nearly all were errors.  Some can be
+   HURD_ENOMEM, because a copy counts for its user until its pager has ended.  */
+static int
+take_answers (mach_port_t reply)
 {
-  struct flood *flood = argument;
-  while (flood->answered < REQUESTS)
+  int before_root = -1, mapped = 0;
+  for (int i = 0; i < REQUESTS + 1; i++)
     {
       struct
       {
         mach_msg_header_t header;
-        char rest[256];
+        char rest[512];
       } answer;
-      if (mach_msg (&answer.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, flood->reply,
+      if (mach_msg (&answer.header, MACH_RCV_MSG | MACH_RCV_TIMEOUT, 0, sizeof answer, reply,
                     ANSWER_MS, MACH_PORT_NULL))
-        break;
-      flood->answered++;
-      flood->mapped += (answer.header.msgh_bits & MACH_MSGH_BITS_COMPLEX) != 0;
+        return -1;
+      if (answer.header.msgh_id == STAT_ANSWER_ID)
+        before_root = i;
+      mapped += (answer.header.msgh_bits & MACH_MSGH_BITS_COMPLEX) != 0;
       mach_msg_destroy (&answer.header);
     }
-  flood->is_over = true;
-  return NULL;
-}
-
-/* Asks as root until FLOOD is over.  Returns the most of its answers that came during one
-   request.  */
-static int
-most_awaited (const struct flood *flood)
-{
-  int most = 0;
-  while (!flood->is_over)
-    {
-      int before = flood->answered;
-      file_stat (as_root);
-      most = MAX (most, flood->answered - before);
-    }
-  return most;
+  return mapped >= REQUESTS / 4 ? before_root : -1;
 }
 
 /* A slow machine gets a shorter file.  Its copy must still be most of a request's work, or the
@@ -74,27 +64,26 @@ fill (file_t file)
   return error;
 }
 
-/* Maps "long" as a program, by many requests at once.  Returns the most of them that one request of
-   root has waited for, or -1 if an answer did not come or nearly all were errors.  Some can be
-   HURD_ENOMEM, because a copy counts for its user until its pager has ended.  */
+/* Maps "long" as a program by many requests, and asks as root behind them.  Returns as take_answers
+   does.  The server is stopped until all are queued, so only its own order shows in the answers.  */
 static int
 run_flood (file_t as_other)
 {
   file_t opens[REQUESTS];
-  struct flood flood = { .reply = mach_reply_port () };
-  pthread_t taker;
+  mach_port_t reply = mach_reply_port ();
 
   for (int i = 0; i < REQUESTS; i++)
     opens[i] = file_open (i % 2 ? as_user : as_other, "long", HURD_O_READ | HURD_O_EXEC, 0);
-  pthread_create (&taker, NULL, take_answers, &flood);
+  task_suspend (server_task);
   for (int i = 0; i < REQUESTS; i++)
-    send_map_request (opens[i], flood.reply);
-  int most = most_awaited (&flood);
-  pthread_join (taker, NULL);
+    send_map_request (opens[i], reply);
+  send_stat_request (as_root, reply);
+  task_resume (server_task);
+  int before_root = take_answers (reply);
   for (int i = 0; i < REQUESTS; i++)
     file_close (opens[i]);
-  mach_port_mod_refs (mach_task_self (), flood.reply, MACH_PORT_RIGHT_RECEIVE, -1);
-  return flood.answered == REQUESTS && flood.mapped >= REQUESTS / 4 ? most : -1;
+  mach_port_mod_refs (mach_task_self (), reply, MACH_PORT_RIGHT_RECEIVE, -1);
+  return before_root;
 }
 
 /* The server copies a file with a writable mapping for each reader who maps it as a program.  */
@@ -105,17 +94,17 @@ test_flood (void)
   mach_port_t readable = MACH_PORT_NULL, writable = MACH_PORT_NULL;
   file_t as_other = MACH_PORT_NULL;
   unsigned other = 2000;
-  int most;
+  int before_root;
 
   io_restrict_auth (as_root, &as_other, &other, 1, &other, 1);
   CHECK_OK ("a long file is mapped", fill (file) ?: io_map (file, &readable, &writable));
   /* A fast machine needs several floods to use up the users' lead.  */
   long end_ms = now_ms () + FLOODS_MS;
   do
-    most = run_flood (as_other);
-  while (most >= 0 && now_ms () < end_ms);
-  CHECK ("... and two users' many long requests get their answers", most >= 0);
-  CHECK ("... and root's requests pass them", most < REQUESTS * 3 / 4);
+    before_root = run_flood (as_other);
+  while (before_root >= 0 && now_ms () < end_ms);
+  CHECK ("... and two users' many long requests get their answers", before_root >= 0);
+  CHECK ("... and root's request passes them", before_root < REQUESTS * 3 / 4);
   file_close (as_other);
   file_close (readable);
   file_close (writable);
