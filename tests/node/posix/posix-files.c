@@ -513,7 +513,7 @@ test_removed_program (const char *program)
   snprintf (command, sizeof command, "cp %s program", program);
   system (command);
   int fd = open ("program", O_WRONLY | O_APPEND);
-  static const char padding[BIG_BYTES];
+  static char padding[BIG_BYTES]; /* a constant would take room in this program's file */
   write (fd, padding, sizeof padding);
   close (fd);
   sleep (3); /* only the image of a file that was not changed lately is kept */

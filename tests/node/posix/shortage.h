@@ -97,8 +97,9 @@ start_unstoppable (unsigned percent, mach_port_t *control)
 static inline int
 fill (int fd)
 {
-  static char bytes[PIECE_BYTES] = { 1 };
+  static char bytes[PIECE_BYTES];
 
+  bytes[0] = 1; /* an initializer would take room in the program's file */
   while (write (fd, bytes, sizeof bytes) > 0)
     ;
   return errno;
