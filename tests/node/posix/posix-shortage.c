@@ -4,6 +4,7 @@
 #include <hurd/fs.h>
 #include <hurd/fsys.h>
 #include <stdlib.h>
+#include <mach_debug/mach_debug.h>
 #include <sys/socket.h>
 #include <sys/statvfs.h>
 #include "mach/kernel_caches.h"
@@ -52,6 +53,30 @@ test_unstoppable (void)
   check (status_in_time (large) == SIGKILL, "... and the larger one afterwards", "it lives");
 }
 
+/* Returns available_percent.  If that is too low, it first prints where the memory is.  The cause
+   can be an earlier program, or a longer ramdisk.  */
+static unsigned
+percent_left (void)
+{
+  unsigned left = available_percent ();
+  cache_info_t *caches = NULL;
+  mach_msg_type_number_t count = 0;
+  unsigned long bytes = 0, idle_bytes = 0;
+
+  if (left >= ENOUGH_PERCENT)
+    return left;
+  host_slab_info (mach_host_self (), &caches, &count);
+  for (unsigned i = 0; i < count; i++)
+    {
+      bytes += caches[i].nr_slabs * caches[i].slab_size;
+      idle_bytes += caches[i].nr_free_slabs * caches[i].slab_size;
+    }
+  printf ("# the kernel's caches have %lu KiB, %lu of them idle\n", bytes >> 10, idle_bytes >> 10);
+  fflush (stdout);
+  system ("ps | sort -rnk 5 | head -n 5");
+  return left;
+}
+
 /* The sizes of two disks leave too little memory.  ROOT_FILE fills the root disk.  */
 static void
 test_two_disks (int root_file)
@@ -68,7 +93,7 @@ test_two_disks (int root_file)
   int fd = open ("/tmp/second/file", O_RDWR | O_CREAT, 0600);
   fill (fd);
   int error = fill (root_file);
-  unsigned left = available_percent ();
+  unsigned left = percent_left ();
   fstatvfs (root_file, &beside);
   check (error == ENOSPC && left >= ENOUGH_PERCENT && beside.f_blocks < alone.f_blocks,
          "a disk beside a full one is full in time", "errno %d, %u %% left", error, left);
@@ -104,7 +129,7 @@ test_huge_disk (int full_disk)
   fstatvfs (full_disk, &disk);
   resize_disk (4 * disk.f_blocks * disk.f_frsize);
   int error = fill (full_disk);
-  unsigned left = available_percent ();
+  unsigned left = percent_left ();
   check (error == ENOSPC && left >= ENOUGH_PERCENT,
          "a disk that is to be larger than the memory is full in time", "errno %d, %u %% left",
          error, left);
