@@ -65,7 +65,7 @@ fill (file_t file)
 }
 
 /* Maps "long" as a program by many requests, and asks as root behind them.  Returns as take_answers
-   does.  The server is stopped until all are queued, so only its own order shows in the answers.  */
+   does.  The server is stopped until all are queued, so the answers show its own order.  */
 static int
 run_flood (file_t as_other)
 {
