@@ -90,6 +90,7 @@ run_flood (file_t as_other)
 void
 test_flood (void)
 {
+  long pages = server_count ("pages");
   file_t file = file_open (as_root, "long", HURD_O_READ | HURD_O_WRITE | HURD_O_CREAT, 0755);
   mach_port_t readable = MACH_PORT_NULL, writable = MACH_PORT_NULL;
   file_t as_other = MACH_PORT_NULL;
@@ -110,4 +111,9 @@ test_flood (void)
   file_close (writable);
   file_close (file);
   dir_unlink (as_root, "long");
+  /* The pagers end a moment later.  The next tests need their room.  */
+  end_ms = now_ms () + ANSWER_MS;
+  while (server_count_settled ("pages", pages) > pages && now_ms () < end_ms)
+    continue;
+  CHECK ("... and the copies end", server_count ("pages") <= pages);
 }
