@@ -170,14 +170,20 @@ server_count_settled (const char *what, long expected)
 }
 
 void
-send_map_request (file_t file, mach_port_t reply)
+send_empty_request (file_t file, mach_msg_id_t id, mach_port_t reply)
 {
-  enum { MAP_ID = 21018 };
   mach_msg_header_t request = {
     .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
     .msgh_remote_port = file,
     .msgh_local_port = reply,
-    .msgh_id = MAP_ID,
+    .msgh_id = id,
   };
   mach_msg (&request, MACH_SEND_MSG, sizeof (request), 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
+}
+
+void
+send_map_request (file_t file, mach_port_t reply)
+{
+  enum { MAP_ID = 21018 };
+  send_empty_request (file, MAP_ID, reply);
 }

@@ -43,6 +43,8 @@ const char *read_text (file_t file, loff_t offset, char *to, size_t size);
 io_statbuf_t file_stat (file_t file);
 /* Sends io_map to FILE, and does not wait.  The answer goes to REPLY, a receive right.  */
 void send_map_request (file_t file, mach_port_t reply);
+/* The same for any request ID that has no arguments.  */
+void send_empty_request (file_t file, mach_msg_id_t id, mach_port_t reply);
 /* Returns one of the server's counts: opens, nodes, ... The server runs with --debug.  */
 long server_count (const char *what);
 /* The same, but waits up to a second for EXPECTED, because the server learns of dropped rights a

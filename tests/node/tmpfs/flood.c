@@ -12,18 +12,6 @@ enum { REQUESTS = 64, PIECE_BYTES = 1 << 20, PIECES = 16, ANSWER_MS = 30000, FLO
 enum { PIECES_MIN = 4, FILL_MS = 300 };
 enum { STAT_ID = 21013, STAT_ANSWER_ID = STAT_ID + 100 };
 
-static void
-send_stat_request (file_t file, mach_port_t reply)
-{
-  mach_msg_header_t request = {
-    .msgh_bits = MACH_MSGH_BITS (MACH_MSG_TYPE_COPY_SEND, MACH_MSG_TYPE_MAKE_SEND_ONCE),
-    .msgh_remote_port = file,
-    .msgh_local_port = reply,
-    .msgh_id = STAT_ID,
-  };
-  mach_msg (&request, MACH_SEND_MSG, sizeof request, 0, MACH_PORT_NULL, 0, MACH_PORT_NULL);
-}
-
 /* Destroys the answers at REPLY as they come, so that the server's copies end.  Returns how many
    came before root's, or -1 if one did not come or nearly all were errors.  Some can be
    HURD_ENOMEM, because a copy counts for its user until its pager has ended.  */
@@ -74,16 +62,16 @@ run_flood (file_t as_other)
 
   for (int i = 0; i < REQUESTS; i++)
     opens[i] = file_open (i % 2 ? as_user : as_other, "long", HURD_O_READ | HURD_O_EXEC, 0);
-  task_suspend (server_task);
+  bool was_stopped = task_suspend (server_task) == KERN_SUCCESS;
   for (int i = 0; i < REQUESTS; i++)
     send_map_request (opens[i], reply);
-  send_stat_request (as_root, reply);
+  send_empty_request (as_root, STAT_ID, reply);
   task_resume (server_task);
   int before_root = take_answers (reply);
   for (int i = 0; i < REQUESTS; i++)
     file_close (opens[i]);
   mach_port_mod_refs (mach_task_self (), reply, MACH_PORT_RIGHT_RECEIVE, -1);
-  return before_root;
+  return was_stopped ? before_root : -1;
 }
 
 /* The server copies a file with a writable mapping for each reader who maps it as a program.  */
@@ -105,7 +93,7 @@ test_flood (void)
     before_root = run_flood (as_other);
   while (before_root >= 0 && now_ms () < end_ms);
   CHECK ("... and two users' many long requests get their answers", before_root >= 0);
-  CHECK ("... and root's request passes them", before_root < REQUESTS * 3 / 4);
+  CHECK ("... and root's request passes them", before_root >= 0 && before_root < REQUESTS * 3 / 4);
   file_close (as_other);
   file_close (readable);
   file_close (writable);
@@ -113,7 +101,8 @@ test_flood (void)
   dir_unlink (as_root, "long");
   /* The pagers end a moment later.  The next tests need their room.  */
   end_ms = now_ms () + ANSWER_MS;
-  while (server_count_settled ("pages", pages) > pages && now_ms () < end_ms)
+  long left;
+  while ((left = server_count_settled ("pages", pages)) > pages && now_ms () < end_ms)
     continue;
-  CHECK ("... and the copies end", server_count ("pages") <= pages);
+  CHECK ("... and the copies end", pages >= 0 && left >= 0 && left <= pages);
 }
