@@ -5,11 +5,10 @@
 #include "core/cache/promise_types.h"
 #include "core/pages/many.h"
 #include "file_answers.h"
-#include "file_server.h"
 #include "hurd_numbers.h"
 #include "interrupts.h"
 #include "items.h"
-#include "limits.h"
+#include "kept_ports.h"
 #include "mach/farewell.h"
 #include "mach/pager_answers.h"
 #include "mach/objects.h"
@@ -177,31 +176,10 @@ invents_parent (struct service *service, const struct member *member,
          && parents_marks (&service->parents, parent) == 0;
 }
 
-/* Returns the port that REQUEST would make a socket's address; MACH_PORT_NULL: none.  */
-static mach_port_t
-address_in (const mach_msg_header_t *request)
-{
-  return !ON_HURD && request->msgh_id == FILE_SET_TRANSLATOR && permission_binds_socket (request)
-             ? message_send_right (request, SET_TRANSLATOR_ACTIVE)
-             : MACH_PORT_NULL;
-}
-
-int
-border_address_consent (const mach_msg_header_t *request)
-{
-  mach_port_t address = address_in (request);
-  union reply reply;
-
-  return MACH_PORT_VALID (address)
-                 && file_server_ask (address, SOCKET_WHATIS_ADDRESS, ADDRESS_ANSWER_MS, &reply) != 0
-             ? WIRE_EPERM
-             : 0;
-}
-
 /* Returns whether REQUEST sets a translator whose port is not MEMBER's own.  The port could be
    MEMBER's all the same, and get parents in the name of a machine that we trust more.
 
-   A socket's address may be any machine's, and border_address_consent checks that one.  */
+   A socket's address may be any machine's, and kept_ports_consent checks that one.  */
 static bool
 sets_foreign_translator (struct service *service, const struct member *member,
                          const mach_msg_header_t *request)
@@ -238,6 +216,19 @@ border_session_begins (struct service *service, const struct member *member)
   if (member->peer->read_only)
     rights_session_confine (bridge_rights (service->bridge), member->session);
   border_renew_trust (service, member);
+}
+
+/* Returns whether REQUEST names a port of this machine as a process, and MEMBER must prove that.
+   A proxy needs no proof, because it ends with its session.  An honest peer names such a port if a
+   third machine has started one of our programs there.  */
+static bool
+names_doubtful_process (struct service *service, const struct member *member,
+                        const mach_msg_header_t *request)
+{
+  mach_port_t process = kept_process (request);
+
+  return MACH_PORT_VALID (process) && !is_proxy (service, process)
+         && trust_in (service, member) != RIGHTS_TRUST_FULL;
 }
 
 static bool
@@ -362,7 +353,7 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
   bool is_foreign = sets_foreign_translator (service, member, request);
   if (misuses_parent (service, member, request) || invents_parent (service, member, request)
       || misuses_reply (service, member->peer, request) || is_stray_read (service, member, request)
-      || (is_foreign && !MACH_PORT_VALID (address_in (request)))
+      || (is_foreign && !MACH_PORT_VALID (kept_address (request)))
       || !keep_orders_countable (service, member, request))
     return WIRE_EPERM;
   count_answers (service, member, request);
@@ -392,6 +383,8 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     }
   if (!member->peer->read_only && !may_run (member->peer) && permission_names_program (request))
     return WIRE_EPERM;
+  if (names_doubtful_process (service, member, request))
+    return member->peer->read_only ? WIRE_EPERM : BRIDGE_ASK_ME;
   /* An administrator needs no consent, which a message in a moving port could not get.  */
   if ((root_is_concerned (request) || permission_wants_control (request))
       && peer_is_root (member->peer) && !member->peer->read_only)

@@ -21,12 +21,6 @@ void border_renew_trust (struct service *service, const struct member *member);
    session of the request has ended.  */
 int border_refusal (void *service, const struct rights_key *key, const mach_msg_header_t *request);
 
-/* Returns WIRE_EPERM if REQUEST would make a port a socket's address, and that port is none.
-   Otherwise returns 0.  A file keeps its address beyond the peer's session.  So the peer could
-   fetch a directory from there after its line has been narrowed.  This waits for the port's server,
-   so the bridge must not be entered.  */
-int border_address_consent (const mach_msg_header_t *request);
-
 /* The driver's `takes_answer`.  A confined peer may return a parent (parents.h) only from a lookup.
    A mount would otherwise take it for the peer's root, and open it for the peer.  */
 bool border_takes_answer (void *service, const struct rights_key *key,

@@ -11,6 +11,7 @@
 #include "hurd_numbers.h"
 #include "interrupts.h"
 #include "items.h"
+#include "kept_ports.h"
 #include "peer_caches.h"
 #include "permission.h"
 #include "programs.h"
@@ -72,8 +73,9 @@ driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *req
   if (request->msgh_id == PROMISE_BEGIN || request->msgh_id == PROMISE_LOOKUP)
     return peer_caches_answer (service, member, request);
   if (permission_wants_control (request) || root_is_concerned (request))
-    return root_consent (member->peer, service->served, request)
-               ?: border_address_consent (request);
+    return root_consent (member->peer, service->served, request) ?: kept_ports_consent (request);
+  if (!member->peer->read_only && MACH_PORT_VALID (kept_process (request)))
+    return kept_ports_consent (request);
   if (interrupts_concern (request))
     return interrupts_consent (request);
   return readonly_consent (request);

@@ -112,7 +112,7 @@
    the address.  So a name's first check must come later than that.  */
 #define SOCKET_NAMES_MAX 4096         /* for each peer */
 #define SOCKET_NAME_CHECK_US 30000000 /* the least time before each check */
-#define ADDRESS_ANSWER_MS 10000       /* how long a peer's bind waits for the address's server */
+#define KEPT_PORT_ANSWER_MS 10000     /* how long a peer's request waits, see kept_ports.h */
 #define SOCKET_NAME_ANSWER_MS 5000    /* how long a check waits for the file's server */
 
 /* Each file cache.  */

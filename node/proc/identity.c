@@ -157,8 +157,7 @@ S_proc_pid2proc (mach_port_t port, pid_t pid, mach_port_t *proc, mach_msg_type_n
   return 0;
 }
 
-/* Makes a port that identifies a process.  It knows no request, but it is received from, so that
-   messages to it do not pile up.  */
+/* Makes a port that identifies a process.  It knows only proc_confirm_port.  */
 static kern_return_t
 make_identity (mach_port_t *identity)
 {
@@ -185,6 +184,12 @@ S_proc_identity (mach_port_t port, mach_port_t *identity, mach_msg_type_name_t *
     return HURD_ENOMEM;
   *identity = process->identity;
   *type = MACH_MSG_TYPE_MAKE_SEND;
+  return 0;
+}
+
+kern_return_t
+S_proc_confirm_port (mach_port_t port)
+{
   return 0;
 }
 

@@ -199,6 +199,14 @@ as_other() # LABEL OPTIONS UID
 as_other "nobody by default" '' 65534
 equal "... and no file serves it as a control port" '5 tried' \
 	"$(on 2 'cd /m; /tests/cluster/false-control . dev/time dev/null servers/netmsg servers/socket/1')"
+equal "... and no socket as a lock's owner or a terminal's leader" 'errors 1 1 0 0' "$(on 2 "$raw pose /m srv/plain")"
+for k in 2 3; do
+	on "$k" "netmsg stop; cp $peers /tmp/before; sed 's/ user=root/& run=2/' /tmp/peers >$peers; netmsg -s /" || bail_out "node $k runs programs"
+done
+equal "... but a process of node 1 does, which node 2 has started on node 3" 'errors 1 1 0 0' \
+	"$(on 1 "for k in 2 3; do mkdir -p /n/node\$k; settrans -a /n/node\$k netmsg node\$k; done
+		on node2 on node3 $raw pose / srv/plain 2>&1; for k in 2 3; do settrans -g /n/node\$k; rmdir /n/node\$k; done")"
+on 2 "cat /tmp/before >$peers" && on 3 "netmsg stop; cat /tmp/before >$peers; netmsg -s /" || bail_out "these nodes have their old lists"
 on 1 'echo joe:x:1000:1000::/:/bin/sh >>/etc/passwd; echo staff:x:50:ann,joe >>/etc/group
 	echo shared >/srv/open/staff; chgrp 50 /srv/open/staff; chmod 640 /srv/open/staff' && allow 'user=joe path=/srv/open' ||
 	bail_out "node 1 has a user"

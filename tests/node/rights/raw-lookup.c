@@ -28,6 +28,8 @@
      map NAME       map that file, and print its start
      watch NAME     order notices about DIRECTORY, and then about that file; print the ids of the
                     first ones
+     pose NAME      lock that file and claim a new terminal of the machine at DIRECTORY, in the
+                    name of a socket there, and then of this process; print the four results
 
    DIRECTORY is first made a root of its own, as netmsg does for a peer. Prints "text TEXT" (the
    start of the file found), "directory", "elsewhere NAME" (to be looked up in the caller's own
@@ -35,6 +37,7 @@
 #include "box.h"
 #include "message.h"
 #include "netmsg/file_messages.h"
+#include "node/posix/include/hurd_abi.h"
 #include "tests/node/new_port.h"
 
 #include <errno.h>
@@ -44,7 +47,10 @@
 #include <hurd/fsys.h>
 #include <hurd/io.h>
 #include <hurd/process.h>
+#include <hurd/process_identity.h>
 #include <hurd/socket.h>
+#include <hurd/term.h>
+#include <hurd/terminal.h>
 #include <mach.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -423,6 +429,38 @@ watch (file_t directory, const char *name)
   return 0;
 }
 
+/* Prints the results of a lock on NAME, and of a claim of a new terminal, by the port PROCESS.  */
+static void
+pose_as (mach_port_t process, const char *name)
+{
+  flock_t lock = { .l_type = HURD_F_RDLCK };
+  string_t path = "/";
+  mach_port_t ctty;
+
+  kern_return_t locked = file_record_lock (file_name_lookup (name, O_RDONLY, 0), HURD_F_SETLK64,
+                                           &lock, process, MACH_MSG_TYPE_COPY_SEND);
+  term_get_peername (file_name_lookup ("dev/pts/ptmx", O_RDWR, 0), path);
+  kern_return_t claimed = terminal_claim (file_name_lookup (path + 1, O_RDWR | O_NOCTTY, 0),
+                                          process, MACH_MSG_TYPE_COPY_SEND, getpid (), &ctty);
+  printf (" %d %d", ERROR_NUMBER (locked), ERROR_NUMBER (claimed));
+}
+
+static int
+pose (const char *name)
+{
+  mach_port_t socket = MACH_PORT_NULL, identity = MACH_PORT_NULL;
+  kern_return_t result
+      = socket_create (file_name_lookup ("servers/socket/1", 0, 0), SOCK_STREAM, 0, &socket)
+            ?: proc_identity (getproc (), &identity);
+
+  if (result != KERN_SUCCESS)
+    return say_error (result);
+  fputs ("errors", stdout);
+  pose_as (socket, name);
+  pose_as (identity, name);
+  return puts ("") < 0;
+}
+
 int
 main (int argc, char **argv)
 {
@@ -433,7 +471,7 @@ main (int argc, char **argv)
     {
       fprintf (stderr,
                "usage: raw-lookup look|escape|users|parents|crowd|smuggle|deputy|bounce|echo|"
-               "move|invent|silent|map|watch DIRECTORY NAME\n");
+               "move|invent|silent|map|watch|pose DIRECTORY NAME\n");
       return 2;
     }
   if (strcmp (argv[1], "users") == 0)
@@ -452,6 +490,8 @@ main (int argc, char **argv)
     return chdir (argv[2]) || bounce (argv[3]);
   if (strcmp (argv[1], "map") == 0)
     return chdir (argv[2]) || map (argv[3]);
+  if (strcmp (argv[1], "pose") == 0)
+    return chdir (argv[2]) || pose (argv[3]);
   if (strcmp (argv[1], "watch") == 0)
     return watch (directory, argv[3]);
   if (strcmp (argv[1], "invent") == 0)
