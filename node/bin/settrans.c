@@ -30,20 +30,22 @@ static const char help[]
       "If NODE is a symbolic link, its target is meant.\n"
       "  -a           start PROGRAM now (active)\n"
       "  -p           remember PROGRAM in the node: the first access starts it, in the\n"
-      "               directory / (passive; the default)\n"
+      "               directory / (passive; the default). If an active translator runs,\n"
+      "               this needs -a, -g, -k or -o\n"
       "  -c           create NODE if it is missing\n"
       "  -x           fail if NODE has a translator\n"
       "  -g           ask an active translator to go away; a passive one is still\n"
       "               remembered, unless -p or PROGRAM is given\n"
       "  -f           with -g: even if it is in use, or does not answer\n"
-      "  -o           leave the old active translator running\n"
+      "  -k           without -a: keep the active translator on NODE\n"
+      "  -o           take the old active translator off NODE, but leave it running\n"
       "  -t SECONDS   wait so long for PROGRAM to start, and with -f for the old translator\n"
       "               to end (default 60; 0: for ever)\n"
       "Exit status: 0 success, 1 failure, 2 wrong usage.\n";
 
 static struct
 {
-  bool active, passive, create, exclusive, goaway, force, orphan;
+  bool active, passive, create, exclusive, goaway, force, keep, orphan;
   unsigned timeout_s;
   const char *node;
   char **program; /* NULL if none is given */
@@ -103,6 +105,34 @@ forget_programs (void)
   usleep (CLOSING_US);
 }
 
+/* Tells whether an active translator makes the request fail.  A disk would lose its files if it had
+   to make way for a passive translator, so the user must ask for that.  */
+static bool
+spares_active (void)
+{
+  return wish.program && !wish.active && !wish.goaway && !wish.orphan;
+}
+
+static int
+flags_for_active (void)
+{
+  if (wish.keep)
+    return 0;
+  return FS_TRANS_SET | (wish.exclusive || spares_active () ? FS_TRANS_EXCL : 0)
+         | (wish.orphan ? FS_TRANS_ORPHAN : 0);
+}
+
+static const char *
+why_busy (void)
+{
+  if (wish.exclusive)
+    return "it already has a translator";
+  if (spares_active ())
+    return "its translator runs; -g ends it, and -k keeps it";
+  return wish.force ? "its translator refuses to end"
+                    : "its translator is in use; -f ends it anyway";
+}
+
 static int
 set (file_t node, fsys_t control)
 {
@@ -110,12 +140,8 @@ set (file_t node, fsys_t control)
   size_t bytes = wish.passive ? join (wish.program, arguments) : 0;
   if (bytes == SIZE_MAX)
     return usage ("the arguments are too long");
-  int exclusive = wish.exclusive ? FS_TRANS_EXCL : 0;
-  int passive_flags = wish.passive ? FS_TRANS_SET | exclusive : 0;
-  /* Without -a the old translator ends too, so that the next access meets the new one. */
-  int active_flags = wish.active || wish.goaway || wish.passive
-                         ? FS_TRANS_SET | exclusive | (wish.orphan ? FS_TRANS_ORPHAN : 0)
-                         : 0;
+  int passive_flags = wish.passive ? FS_TRANS_SET | (wish.exclusive ? FS_TRANS_EXCL : 0) : 0;
+  int active_flags = flags_for_active ();
   error_t error;
 
   for (int try = 0; try < BUSY_TRIES; try++)
@@ -136,7 +162,7 @@ set (file_t node, fsys_t control)
                    wish.node);
           active_flags |= FS_TRANS_ORPHAN;
         }
-      else if (error != HURD_EBUSY || wish.exclusive || try == BUSY_TRIES - 1)
+      else if (error != HURD_EBUSY || active_flags & FS_TRANS_EXCL || try == BUSY_TRIES - 1)
         break;
       else
         forget_programs ();
@@ -144,10 +170,7 @@ set (file_t node, fsys_t control)
   if (!error)
     return 0;
   fprintf (stderr, "settrans: %s: %s\n", wish.node,
-           error == HURD_EBUSY && wish.exclusive ? "it already has a translator"
-           : error == HURD_EBUSY && wish.force   ? "its translator refuses to end"
-           : error == HURD_EBUSY                 ? "its translator is in use; -f ends it anyway"
-                                                 : strerror (hurd_to_errno (error)));
+           error == HURD_EBUSY ? why_busy () : strerror (hurd_to_errno (error)));
   return 1;
 }
 
@@ -208,7 +231,7 @@ start_and_set (void)
       kill (start.pid, SIGKILL); /* some translators always refuse */
       waitpid (start.pid, NULL, 0);
     }
-  if (!result)
+  if (!result && !(wish.keep && below.st_mode & HURD_S_IATRANS))
     mount_table_set (wish.node, mounts ? serving : NULL, starts && mounts);
   return result;
 }
@@ -266,7 +289,7 @@ main (int argc, char **argv)
       fputs (help, stdout);
       return 0;
     }
-  while ((option = getopt (argc, argv, "+apcxgfot:")) != -1)
+  while ((option = getopt (argc, argv, "+apcxgfkot:")) != -1)
     {
       switch (option)
         {
@@ -288,6 +311,9 @@ main (int argc, char **argv)
         case 'f':
           wish.force = true;
           break;
+        case 'k':
+          wish.keep = true;
+          break;
         case 'o':
           wish.orphan = true;
           break;
@@ -306,6 +332,8 @@ main (int argc, char **argv)
     }
   if (optind == argc)
     return usage ("NODE is missing");
+  if (wish.keep && (wish.active || wish.goaway || wish.orphan))
+    return usage ("-k does not go with -a, -g or -o");
   if (!(wish.node = node_path (argv[optind])))
     {
       fprintf (stderr, "settrans: %s: %s\n", argv[optind], strerror (errno));

@@ -55,10 +55,6 @@ static error_t
 become (struct node *node, uint32_t type, const char *arguments, size_t bytes)
 {
   const char *end = arguments + bytes, *first = next_argument (arguments, end);
-  if (!S_ISREG (node->mode) || node->size)
-    return HURD_EINVAL;
-  if (node->filemap || node->text)
-    return HURD_EBUSY;
   if ((type == S_IFCHR || type == S_IFBLK))
     {
       const char *second = first ? next_argument (first, end) : NULL;
@@ -84,22 +80,34 @@ become (struct node *node, uint32_t type, const char *arguments, size_t bytes)
   return 0;
 }
 
-/* Sets the passive translator.  Its program will have all rights on this machine, whoever starts it
-   by a lookup.  So only an administrator may set one.  */
+/* Returns why NODE cannot take this passive translator, or 0.  Its program will have all rights on
+   this machine, whoever starts it by a lookup.  So only an administrator may set one.  */
 static error_t
-set_passive (struct node *node, const struct ids *ids, int flags, const char *arguments,
-             size_t bytes)
+check_passive (const struct node *node, const struct ids *ids, int flags, const char *arguments,
+               size_t bytes)
 {
   if ((flags & HURD_FS_TRANS_EXCL) && node->passive)
     return HURD_EBUSY;
   if (bytes && arguments[bytes - 1])
     return HURD_EINVAL;
+  if (!built_in_type (arguments, bytes))
+    return bytes && !ids_are_root (ids) ? HURD_EPERM : hurd_from_errno (node_check_passive (bytes));
+  if (!S_ISREG (node->mode) || node->size)
+    return HURD_EINVAL;
+  return node->filemap || node->text ? HURD_EBUSY : 0;
+}
+
+static error_t
+set_passive (struct node *node, const struct ids *ids, int flags, const char *arguments,
+             size_t bytes)
+{
+  error_t error = check_passive (node, ids, flags, arguments, bytes);
+  if (error)
+    return error;
   uint32_t type = built_in_type (arguments, bytes);
   if (type)
     return become (node, type, arguments, bytes);
-  if (bytes && !ids_are_root (ids))
-    return HURD_EPERM;
-  error_t error = hurd_from_errno (node_set_passive (node, arguments, bytes));
+  error = hurd_from_errno (node_set_passive (node, arguments, bytes));
   if (!error)
     node_changed (&server.store, node);
   return error;
@@ -183,7 +191,9 @@ S_file_set_translator (open_t open, mach_port_t reply, mach_msg_type_name_t repl
     return error;
   if (type == S_IFSOCK && MACH_PORT_VALID (active))
     return set_socket (node, open->ids, passive_flags, passive, passive_count, active);
-  if (sets_active)
+  if (sets_passive) /* the end of the old translator cannot be undone */
+    error = check_passive (node, open->ids, passive_flags, passive, passive_count);
+  if (!error && sets_active)
     error = set_active (node, open->ids, active_flags, goaway_flags, active, reply);
   if (error)
     return error;

@@ -189,14 +189,20 @@ node_set_target (struct node *node, const char *target, size_t length)
 }
 
 int
+node_check_passive (size_t bytes)
+{
+  if (bytes > TMPFS_PASSIVE_BYTES_MAX)
+    return E2BIG;
+  return bytes && heap_is_full (bytes) ? ENOSPC : 0;
+}
+
+int
 node_set_passive (struct node *node, const char *arguments, size_t bytes)
 {
   char *copy = NULL;
-  if (bytes > TMPFS_PASSIVE_BYTES_MAX)
-    return E2BIG;
   if (bytes)
     {
-      copy = heap_is_full (bytes) ? NULL : malloc (bytes);
+      copy = malloc (bytes);
       if (!copy)
         return ENOSPC;
       memcpy (copy, arguments, bytes);

@@ -108,6 +108,9 @@ void node_compact (struct node *directory);
 /* Makes a node without a name, with one reference for the caller.  MODE contains the type.  */
 int node_make (struct store *store, uint32_t mode, uint32_t uid, uint32_t gid, struct node **made);
 int node_set_target (struct node *node, const char *target, size_t length);
+/* Returns E2BIG or ENOSPC if a passive translator of BYTES has no room; otherwise 0.  */
+int node_check_passive (size_t bytes);
+/* The caller has asked node_check_passive.  */
 int node_set_passive (struct node *node, const char *arguments, size_t bytes);
 /* Sets the size of a regular file.  A larger size makes a hole.  Returns 0 or EFBIG.  */
 int node_set_size (struct store *store, struct node *node, uint64_t size);

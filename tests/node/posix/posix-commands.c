@@ -67,6 +67,19 @@ static const struct
     "status=$?; settrans -fg two/servers/socket/1; settrans -fg two; exit $status" },
   { "settrans -g with a program sets it",
     "settrans -cfg idle /hurd/tmpfs && showtrans idle | grep -q tmpfs && settrans idle" },
+  { "a passive translator does not end a running disk",
+    "settrans -ac kept /hurd/tmpfs 1M && : >kept/file && "
+    "settrans kept /hurd/tmpfs 2M 2>&1 | grep -q -e '-g ends it' && [ -e kept/file ]" },
+  { "... and -k sets it below that disk",
+    "settrans -k kept /hurd/tmpfs 2M && [ -e kept/file ] && showtrans kept | grep -q 2M" },
+  { "a disk outlives a settrans -g whose program is refused",
+    "mkdir kept/in && settrans -a kept/in /hurd/tmpfs 1M && : >kept/in/file && "
+    "! settrans -g kept/in /hurd/fifo 2>/dev/null && [ -e kept/in/file ]" },
+  { "... or finds no room",
+    "exec 2>/dev/null; long=$(printf %01000d 0); cat /dev/zero >kept/file; i=0; "
+    "while ln -s $long kept/$i; do i=$((i + 1)); done; "
+    "! settrans -g kept/in /hurd/tmpfs $long $long $long && [ -e kept/in/file ]; "
+    "status=$?; settrans -fg kept/in; settrans -fgp kept; exit $status" },
   { "a limit on the size of files keeps no mount out of the table",
     "(ulimit -f 0; settrans -ac limited /hurd/tmpfs 1M) && grep -q /limited /proc/mounts && "
     "settrans -fg limited" },
