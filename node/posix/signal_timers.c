@@ -346,14 +346,24 @@ timespec_of (long ns)
   return (struct timespec){ ns / NS_PER_SECOND, ns % NS_PER_SECOND };
 }
 
+/* Tells whether TIMER runs on the clock of another process, which has ended.  */
+static bool
+has_lost_clock (const struct timer *timer)
+{
+  struct timespec now;
+
+  return timer->clock < 0 && !timer->thread && sys_clock_gettime (timer->clock, &now) < 0;
+}
+
 /* Returns the time until the timer is due.  A timer that is due has 1 ns left, because 0 means that
    it is not armed.  */
 static long
 left_ns (const struct timer *timer)
 {
-  long left = timer->next_ns ? timer->next_ns - timer_now_ns (timer) : 0;
-
-  return timer->next_ns && left < 1 ? 1 : left;
+  if (!timer->next_ns || has_lost_clock (timer))
+    return 0;
+  long left = timer->next_ns - timer_now_ns (timer);
+  return MAX (left, 1);
 }
 
 long
@@ -380,6 +390,11 @@ sys_timer_settime (int id, int flags, const struct itimerspec *new, struct itime
   timer = lock_timer (id);
   if (!timer)
     return -EINVAL;
+  if (has_lost_clock (timer))
+    {
+      posix_unlock (&signal_state.lock);
+      return -ESRCH;
+    }
   if (old)
     *old = (struct itimerspec){ timespec_of (timer->interval_ns), timespec_of (left_ns (timer)) };
   timer->interval_ns = next ? interval : 0; /* OLD and NEW may be the same */

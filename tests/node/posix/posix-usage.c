@@ -2,6 +2,7 @@
 /* Tests the processor time of processes, threads and children, and priorities.  With an argument
    this program computes for a while and ends.  */
 #define _GNU_SOURCE
+#include <errno.h>
 #include <fenv.h>
 #include <pthread.h>
 #include <signal.h>
@@ -171,6 +172,27 @@ test_thread_timer (void)
     rang = sigtimedwait (&signals, NULL, &no_time) == SIGUSR1;
   check (armed && rang && timer_delete (timer) == 0, "timer-of-a-thread",
          "armed %d, rang for another thread %d, for its own %d", armed, early, rang);
+}
+
+static void
+test_timer_of_ended_child (void)
+{
+  struct itimerspec late = { .it_value.tv_sec = 100 }, left = late;
+  clockid_t clock;
+  timer_t timer;
+  pid_t child = fork ();
+
+  while (child == 0)
+    pause ();
+  bool armed = clock_getcpuclockid (child, &clock) == 0 && timer_create (clock, NULL, &timer) == 0
+               && timer_settime (timer, 0, &late, NULL) == 0;
+  kill (child, SIGKILL);
+  waitpid (child, NULL, 0);
+  check (armed && timer_gettime (timer, &left) == 0 && left.it_value.tv_sec == 0
+             && timer_settime (timer, 0, &late, NULL) < 0 && errno == ESRCH
+             && timer_delete (timer) == 0,
+         "a timer ends with the process whose clock it has", "armed %d, %ld s left, errno %d",
+         armed, left.it_value.tv_sec, errno);
 }
 
 static void *
@@ -530,6 +552,7 @@ main (int argc, char **argv)
   test_forgotten_child ("... and no status with WNOWAIT", WEXITED | WNOWAIT);
   test_thread ();
   test_thread_timer ();
+  test_timer_of_ended_child ();
   test_fast_timer ();
   test_thread_timer_under_signals ();
   test_computing_thread ();
