@@ -3,9 +3,13 @@
 
    Handlers run in the middle of a system call if a server's answer is late (mach_msg.c).  A handler
    that jumps out of that call must end it.  Otherwise the call would keep its file open after
-   close, with its locks, and the server would believe that its client still waits.  */
+   close, with its locks, and the server would believe that its client still waits.
+
+   sem_wait has a cleanup record on the stack.  The jump drops the records of the frames that it
+   leaves, or the thread's end would call through them.  */
 #define _GNU_SOURCE
 #include "files.h"
+#include "pthread_impl.h"
 #include "signals.h"
 #include <setjmp.h>
 
@@ -43,8 +47,12 @@ void
 longjmp (jmp_buf place, int value)
 {
   const struct late_request *late = &posix_self ()->late;
+  const unsigned long target = place->__jb[STACK_POINTER];
+  pthread_t self = __pthread_self ();
 
-  while (late->frame && leaves (late->frame, place->__jb[STACK_POINTER]))
+  while (self->cancelbuf && leaves ((unsigned long)self->cancelbuf, target))
+    self->cancelbuf = self->cancelbuf->__next;
+  while (late->frame && leaves (late->frame, target))
     signal_end_late_request ();
   _longjmp (place, value);
 }

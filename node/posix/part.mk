@@ -8,7 +8,7 @@ posix_mach_headers := $(patsubst %,mach/%.h,anonymous dead_port drop_port limits
 
 # These files need musl's internal headers (struct pthread).
 posix_musl := $(B)/node/musl
-posix_internal := threads thread_list interrupt signal_kick signal_post signal_stop fork robust turns
+posix_internal := threads thread_list interrupt signal_kick signal_post signal_stop fork jump robust turns
 $(posix_internal:%=$(B)/node/posix/%.o): posix_extra = -D_XOPEN_SOURCE=700 -I$(posix_musl)/arch/x86_64 \
 	-I$(posix_musl)/arch/generic -I$(posix_musl)/src/include -I$(posix_musl)/src/internal -Wno-unused-value -Wno-shadow -Wno-parentheses -Wno-sign-compare -Wno-strict-prototypes
 

@@ -6,9 +6,11 @@
 #include <hurd/process_identity.h>
 #include <poll.h>
 #include <pty.h>
+#include <semaphore.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
@@ -462,6 +464,59 @@ test_cancelled_alarm (void)
   signal (SIGALRM, SIG_DFL);
 }
 
+static sigjmp_buf before_wait;
+
+static void
+leave_wait (int number)
+{
+  siglongjmp (before_wait, 1);
+}
+
+static void
+exit_well (void *unused)
+{
+  _exit (0);
+}
+
+[[gnu::noinline]] static void
+overwrite_stack (void)
+{
+  char bytes[8192];
+
+  explicit_bzero (bytes, sizeof bytes);
+}
+
+/* The wait has its own cleanup records, which must end with the jump.  The outer one must stay.  */
+[[noreturn]] static void
+jump_out_of_wait (void)
+{
+  sem_t semaphore;
+
+  sem_init (&semaphore, true, 0);
+  signal (SIGALRM, leave_wait);
+  pthread_cleanup_push (exit_well, NULL);
+  if (sigsetjmp (before_wait, 1) == 0)
+    {
+      ualarm (100'000, 0);
+      sem_wait (&semaphore);
+    }
+  overwrite_stack ();
+  atexit (abort);
+  pthread_exit (NULL);
+  pthread_cleanup_pop (false);
+}
+
+static void
+test_jump_out_of_wait (void)
+{
+  pid_t child = fork ();
+
+  if (child == 0)
+    jump_out_of_wait ();
+  int status = status_in_time (child);
+  check (status == 0, "a thread ends well after a jump out of sem_wait", "status %d", status);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -482,6 +537,7 @@ main (int argc, char **argv)
   test_leaving_late_call (jump_twice, SA_ONSTACK,
                           "the same holds for a handler on the alternate stack");
   test_leaving_late_call (end_thread, 0, "the same holds for a handler that ends its thread");
+  test_jump_out_of_wait ();
   test_fork_in_late_call ();
   test_fork_in_exec (true, "an exec leaves no half-made child of another thread");
   test_fork_in_exec (false, "a fork waits until another thread's exec has failed");
