@@ -41,9 +41,12 @@
 /* The time of day can be set, so a timer reads it again after this time.  */
 #define PFLOCAL_CLOCK_LOOK_NS 1000000000
 
-/* All sockets and their data may use one fourth of the machine's memory.  */
+/* All sockets may use one fourth of the machine's memory.  */
 #define PFLOCAL_MEMORY_PART 4u
 #define PFLOCAL_MEMORY_BYTES_UNKNOWN (32u << 20) /* if the machine's memory is unknown */
+/* A socket counts so much, even if it is empty.  That covers a crowded channel, its one further
+   packet, and their records.  The pools limit all other data.  */
+#define PFLOCAL_SOCKET_BYTES (16u << 10)
 #define PFLOCAL_PORT_BYTES 1024u /* an object of this server, and the kernel's record of its port */
 
 #endif

@@ -139,14 +139,14 @@ socket_channel_make (bool packets, bool restricted)
 struct socket *
 socket_make (enum socket_type type, bool restricted)
 {
-  /* Claims memory for the socket's whole buffer.  So a write never lacks memory because other
-     programs have many sockets.  A crowded pool can still refuse a long message.  */
-  if (!socket_claim (restricted, PFLOCAL_CHANNEL_BYTES))
+  /* Claims memory for the buffer now.  So a write never lacks memory because other programs have
+     many sockets.  A crowded pool can still refuse a long message.  */
+  if (!socket_claim (restricted, PFLOCAL_SOCKET_BYTES))
     return NULL;
   struct socket *socket = calloc (1, sizeof (*socket));
   if (!socket)
     {
-      socket_release (restricted, PFLOCAL_CHANNEL_BYTES);
+      socket_release (restricted, PFLOCAL_SOCKET_BYTES);
       return NULL;
     }
   socket->references = 1;
@@ -158,7 +158,7 @@ socket_make (enum socket_type type, bool restricted)
       socket->in = socket_channel_make (true, restricted);
       if (!socket->in)
         {
-          socket_release (restricted, PFLOCAL_CHANNEL_BYTES);
+          socket_release (restricted, PFLOCAL_SOCKET_BYTES);
           free (socket);
           return NULL;
         }
@@ -233,7 +233,7 @@ socket_drop (struct socket *socket)
   free (socket->counter);
   socket_forget_name (socket);
   forget_peer (socket);
-  socket_release (socket->restricted, PFLOCAL_CHANNEL_BYTES);
+  socket_release (socket->restricted, PFLOCAL_SOCKET_BYTES);
   free (socket);
 }
 

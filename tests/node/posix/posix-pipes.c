@@ -32,6 +32,7 @@ enum {
   PIPE_BYTES = 64 << 10,
   PIECE_BYTES = 10000, /* more than a crowded pipe holds */
   CROWD_MAX = 1000,
+  MEMORY_FOR_IDLE_PIPE_BYTES = 256 << 10,
   SHRUNKEN_PIPES = 16, /* they hold more than the test reads meanwhile */
 };
 
@@ -446,6 +447,29 @@ test_waiting_writes (void)
   mach_port_destroy (mach_task_self (), reply);
 }
 
+/* Ports stand in for the descriptors of many processes.  */
+static void
+test_idle_pipes (void)
+{
+  struct sysinfo machine;
+  int count = 0, ends[2];
+
+  sysinfo (&machine);
+  const int wanted = machine.totalram / MEMORY_FOR_IDLE_PIPE_BYTES;
+  mach_port_t *kept = calloc (2 * wanted, sizeof *kept);
+  while (count < 2 * wanted && pipe (ends) == 0)
+    for (int i = 0; i < 2; i++)
+      {
+        kept[count++] = getdport (ends[i]);
+        close (ends[i]);
+      }
+  check (count == 2 * wanted, "a machine has room for many idle pipes", "%d of %d", count / 2,
+         wanted);
+  while (count > 0)
+    mach_port_deallocate (mach_task_self (), kept[--count]);
+  free (kept);
+}
+
 static void
 nothing (int signal)
 {
@@ -532,5 +556,6 @@ main (void)
   test_cancelled_writes ();
   test_leaks ();
   test_waiting_writes ();
+  test_idle_pipes ();
   return check_result ("posix-pipes");
 }
