@@ -97,6 +97,7 @@ enum {
   IDENTITY_OF_SERVER = 474002,
   IDENTITY_SERVES = 474003,
   IDENTITY_WRITER = 474004,
+  NODE_STATUS = 480200,
   SPREAD_PATIENT = 481004, /* NOTE_PATIENT of cluster/server/peers.c */
 };
 #define REPLY_OFFSET 100 /* from the id of a request to that of its reply */

@@ -136,6 +136,7 @@ readonly_allows (const mach_msg_header_t *message)
     case IDENTITY_STATUS:
     case IDENTITY_OF_SERVER:
     case IDENTITY_SERVES:
+    case NODE_STATUS:
     /* The peer's file servers tell this machine's programs of changes.  */
     case DIR_CHANGED:
     case FILE_CHANGED:

@@ -187,6 +187,7 @@ equal "node 1 relays, and runs no program in node 3's name" 255 "$(on 1 'on node
 
 on 3 'sed "s/ run=/ ro&/" /tmp/authorized_peers >/etc/netmsg/authorized_peers; netmsg stop; netmsg -s /' || bail_out "node 3 is read-only"
 equal "a program does not lead round ro" '255 node3' "$(on 1 'cd /n/node3/etc; on node3 rm hostname 2>/dev/null; echo $? $(cat hostname)')"
+contains "nodes shows a node that we may only read as up" '^node3 +up ' "$(on 1 nodes)"
 contains "a node that may only read our files gets no program" '^on: node1: .* ro .* 255$' "$(on 3 'on node1 true 2>&1; echo $?' | tr '\n' ' ' | sed 's/ $//')"
 
 # A node dies.  Only that node has slots, so two jobs of `spread -r` run there.  One of them starts a
