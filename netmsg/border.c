@@ -218,16 +218,15 @@ border_session_begins (struct service *service, const struct member *member)
   border_renew_trust (service, member);
 }
 
-/* Returns whether REQUEST names a port of this machine as a process, and MEMBER must prove that.
-   A proxy needs no proof, because it ends with its session.  An honest peer names such a port if a
-   third machine has started one of our programs there.  */
+/* Returns whether REQUEST names a port as a process, and that needs a proof.  MEMBER's own ports
+   need none, because they die with its session.  Its jobs name ports of their home nodes.  */
 static bool
 names_doubtful_process (struct service *service, const struct member *member,
                         const mach_msg_header_t *request)
 {
   mach_port_t process = kept_process (request);
 
-  return MACH_PORT_VALID (process) && !is_proxy (service, process)
+  return MACH_PORT_VALID (process) && sessions_by_port (service, process) != member
          && trust_in (service, member) != RIGHTS_TRUST_FULL;
 }
 
@@ -383,8 +382,9 @@ border_refusal (void *argument, const struct rights_key *key, const mach_msg_hea
     }
   if (!member->peer->read_only && !may_run (member->peer) && permission_names_program (request))
     return WIRE_EPERM;
-  if (names_doubtful_process (service, member, request))
-    return member->peer->read_only ? WIRE_EPERM : BRIDGE_ASK_ME;
+  if (names_doubtful_process (service, member, request)
+      && (!member->peer->read_only || readonly_allows (request)))
+    return BRIDGE_ASK_ME;
   /* An administrator needs no consent, which a message in a moving port could not get.  */
   if ((root_is_concerned (request) || permission_wants_control (request))
       && peer_is_root (member->peer) && !member->peer->read_only)

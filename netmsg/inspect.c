@@ -74,7 +74,8 @@ driver_consent (void *argument, struct bridge_peer *peer, mach_msg_header_t *req
     return peer_caches_answer (service, member, request);
   if (permission_wants_control (request) || root_is_concerned (request))
     return root_consent (member->peer, service->served, request) ?: kept_ports_consent (request);
-  if (!member->peer->read_only && MACH_PORT_VALID (kept_process (request)))
+  if (MACH_PORT_VALID (kept_process (request))
+      && (!member->peer->read_only || readonly_allows (request)))
     return kept_ports_consent (request);
   if (interrupts_concern (request))
     return interrupts_consent (request);

@@ -141,8 +141,9 @@ readonly_allows (const mach_msg_header_t *message)
     case DIR_CHANGED:
     case FILE_CHANGED:
     case PROMISE_RECALL:
-    /* The peer checks the address of a socket that a program binds in the peer's files.  */
+    /* The peer checks a port that one of its servers is to keep (kept_ports.h).  */
     case SOCKET_WHATIS_ADDRESS:
+    case PROC_CONFIRM_PORT:
     /* The peer's answers to this machine's kernel, which maps a file of the peer's.  */
     case ID_MEMORY_OBJECT_DATA_UNAVAILABLE:
     case ID_MEMORY_OBJECT_LOCK_REQUEST:

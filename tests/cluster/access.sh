@@ -35,6 +35,13 @@ invent() # DIRECTORY PATH
 	[ "$(on 1 "($raw invent $1 $2 &) | head -n 1")" = 'error 0' ] || bail_out "node 1 calls $2 a parent"
 }
 
+# Runs COMMAND on node K, which has the nodes with these NUMBERS below /n meanwhile.
+with_nodes() # K NUMBERS COMMAND
+{
+	on "$1" "for k in $2; do mkdir -p /n/node\$k; settrans -a /n/node\$k netmsg node\$k; done
+		$3 2>&1; for k in $2; do settrans -g /n/node\$k; rmdir /n/node\$k; done"
+}
+
 # Prints all that must not have changed.
 state() { on 1 'ls -l /srv | grep -v " open$"; cat /srv/plain /srv/secret'; }
 
@@ -203,9 +210,10 @@ equal "... and no socket as a lock's owner or a terminal's leader" 'errors 1 1 0
 for k in 2 3; do
 	on "$k" "netmsg stop; cp $peers /tmp/before; sed 's/ user=root/& run=2/' /tmp/peers >$peers; netmsg -s /" || bail_out "node $k runs programs"
 done
-equal "... but a process of node 1 does, which node 2 has started on node 3" 'errors 1 1 0 0' \
-	"$(on 1 "for k in 2 3; do mkdir -p /n/node\$k; settrans -a /n/node\$k netmsg node\$k; done
-		on node2 on node3 $raw pose / srv/plain 2>&1; for k in 2 3; do settrans -g /n/node\$k; rmdir /n/node\$k; done")"
+equal "... nor a third machine's socket, but that machine's process does" 'errors 1 1 0 0' \
+	"$(with_nodes 3 '1 2' "SOCKETS=/servers/socket/1 on node2 $raw pose /n/node1 srv/plain")"
+equal "... and so does a process of node 1 that node 2 has started on node 3" 'errors 1 1 0 0' \
+	"$(with_nodes 1 '2 3' "on node2 on node3 $raw pose / srv/plain")"
 on 2 "cat /tmp/before >$peers" && on 3 "netmsg stop; cat /tmp/before >$peers; netmsg -s /" || bail_out "these nodes have their old lists"
 on 1 'echo joe:x:1000:1000::/:/bin/sh >>/etc/passwd; echo staff:x:50:ann,joe >>/etc/group
 	echo shared >/srv/open/staff; chgrp 50 /srv/open/staff; chmod 640 /srv/open/staff' && allow 'user=joe path=/srv/open' ||

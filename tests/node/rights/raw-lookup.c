@@ -29,7 +29,8 @@
      watch NAME     order notices about DIRECTORY, and then about that file; print the ids of the
                     first ones
      pose NAME      lock that file and claim a new terminal of the machine at DIRECTORY, in the
-                    name of a socket there, and then of this process; print the four results
+                    name of a socket there, and then of this process; print the four results.  With
+                    SOCKETS=SERVER, that server makes the socket
 
    DIRECTORY is first made a root of its own, as netmsg does for a peer. Prints "text TEXT" (the
    start of the file found), "directory", "elsewhere NAME" (to be looked up in the caller's own
@@ -449,9 +450,9 @@ static int
 pose (const char *name)
 {
   mach_port_t socket = MACH_PORT_NULL, identity = MACH_PORT_NULL;
+  file_t server = file_name_lookup (getenv ("SOCKETS") ?: "servers/socket/1", 0, 0);
   kern_return_t result
-      = socket_create (file_name_lookup ("servers/socket/1", 0, 0), SOCK_STREAM, 0, &socket)
-            ?: proc_identity (getproc (), &identity);
+      = socket_create (server, SOCK_STREAM, 0, &socket) ?: proc_identity (getproc (), &identity);
 
   if (result != KERN_SUCCESS)
     return say_error (result);
