@@ -352,7 +352,7 @@ has_lost_clock (const struct timer *timer)
 {
   struct timespec now;
 
-  return timer->clock < 0 && !timer->thread && sys_clock_gettime (timer->clock, &now) < 0;
+  return timer->clock < 0 && !timer->thread && sys_clock_gettime (timer->clock, &now) == -EINVAL;
 }
 
 /* Returns the time until the timer is due.  A timer that is due has 1 ns left, because 0 means that
