@@ -44,8 +44,8 @@
 /* All sockets may use one fourth of the machine's memory.  */
 #define PFLOCAL_MEMORY_PART 4u
 #define PFLOCAL_MEMORY_BYTES_UNKNOWN (32u << 20) /* if the machine's memory is unknown */
-/* A socket counts so much, even if it is empty.  That covers a crowded channel, its one further
-   packet, and their records.  The pools limit all other data.  */
+/* Each socket counts as this many bytes, even if it is empty.  They cover a crowded channel, its
+   one further packet, and their records.  The pools limit all other data.  */
 #define PFLOCAL_SOCKET_BYTES (16u << 10)
 #define PFLOCAL_PORT_BYTES 1024u /* an object of this server, and the kernel's record of its port */
 
