@@ -50,20 +50,30 @@ next_argument (const char *at, const char *end)
   return zero && zero + 1 < end && memchr (zero + 1, 0, (size_t)(end - zero - 1)) ? zero + 1 : NULL;
 }
 
-/* Turns an empty regular file into a node of type TYPE.  */
+/* Returns why NODE cannot become a node of type TYPE, or 0.  */
+static error_t
+check_type (const struct node *node, uint32_t type, const char *arguments, size_t bytes)
+{
+  const char *end = arguments + bytes, *first = next_argument (arguments, end);
+  if (!S_ISREG (node->mode) || node->size)
+    return HURD_EINVAL;
+  if (node->filemap || node->text)
+    return HURD_EBUSY;
+  if (type == S_IFCHR || type == S_IFBLK)
+    return first && next_argument (first, end) ? 0 : HURD_EINVAL;
+  if (type == S_IFLNK)
+    return first ? hurd_from_errno (node_check_target (strlen (first))) : HURD_EINVAL;
+  return 0;
+}
+
+/* Turns NODE into a node of type TYPE, which check_type has allowed.  */
 static error_t
 become (struct node *node, uint32_t type, const char *arguments, size_t bytes)
 {
   const char *end = arguments + bytes, *first = next_argument (arguments, end);
-  if ((type == S_IFCHR || type == S_IFBLK))
-    {
-      const char *second = first ? next_argument (first, end) : NULL;
-      if (!second)
-        return HURD_EINVAL;
-      node->device = makedev (strtoul (first, NULL, 0), strtoul (second, NULL, 0));
-    }
-  if (type == S_IFLNK && !first)
-    return HURD_EINVAL;
+  if (type == S_IFCHR || type == S_IFBLK)
+    node->device
+        = makedev (strtoul (first, NULL, 0), strtoul (next_argument (first, end), NULL, 0));
   uint32_t mode = node->mode;
   file_pages_cut (&server.store.pool, &node->pages, 0);
   node->mode = (mode & ~(uint32_t)S_IFMT) | type;
@@ -90,11 +100,10 @@ check_passive (const struct node *node, const struct ids *ids, int flags, const 
     return HURD_EBUSY;
   if (bytes && arguments[bytes - 1])
     return HURD_EINVAL;
-  if (!built_in_type (arguments, bytes))
-    return bytes && !ids_are_root (ids) ? HURD_EPERM : hurd_from_errno (node_check_passive (bytes));
-  if (!S_ISREG (node->mode) || node->size)
-    return HURD_EINVAL;
-  return node->filemap || node->text ? HURD_EBUSY : 0;
+  uint32_t type = built_in_type (arguments, bytes);
+  if (type)
+    return check_type (node, type, arguments, bytes);
+  return bytes && !ids_are_root (ids) ? HURD_EPERM : hurd_from_errno (node_check_passive (bytes));
 }
 
 static error_t

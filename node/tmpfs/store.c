@@ -172,12 +172,21 @@ node_make (struct store *store, uint32_t mode, uint32_t uid, uint32_t gid, struc
 }
 
 int
+node_check_target (size_t length)
+{
+  if (length > TMPFS_TARGET_BYTES_MAX)
+    return ENAMETOOLONG;
+  return heap_is_full (length + 1) ? ENOSPC : 0;
+}
+
+int
 node_set_target (struct node *node, const char *target, size_t length)
 {
   assert (S_ISLNK (node->mode));
-  if (length > TMPFS_TARGET_BYTES_MAX)
-    return ENAMETOOLONG;
-  char *copy = heap_is_full (length + 1) ? NULL : malloc (length + 1);
+  int error = node_check_target (length);
+  if (error)
+    return error;
+  char *copy = malloc (length + 1);
   if (!copy)
     return ENOSPC;
   memcpy (copy, target, length);

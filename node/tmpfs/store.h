@@ -107,6 +107,8 @@ void node_compact (struct node *directory);
 
 /* Makes a node without a name, with one reference for the caller.  MODE contains the type.  */
 int node_make (struct store *store, uint32_t mode, uint32_t uid, uint32_t gid, struct node **made);
+/* Returns ENAMETOOLONG or ENOSPC if a link's target of LENGTH has no room; otherwise 0.  */
+int node_check_target (size_t length);
 int node_set_target (struct node *node, const char *target, size_t length);
 /* Returns E2BIG or ENOSPC if a passive translator of BYTES has no room; otherwise 0.  */
 int node_check_passive (size_t bytes);

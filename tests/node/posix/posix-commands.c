@@ -75,6 +75,8 @@ static const struct
   { "a disk outlives a settrans -g whose program is refused",
     "mkdir kept/in && settrans -a kept/in /hurd/tmpfs 1M && : >kept/in/file && "
     "! settrans -g kept/in /hurd/fifo 2>/dev/null && [ -e kept/in/file ]" },
+  { "... or lacks an argument",
+    "! settrans -g kept /hurd/symlink 2>/dev/null && [ -e kept/file ]" },
   { "... or finds no room",
     "exec 2>/dev/null; long=$(printf %01000d 0); cat /dev/zero >kept/file; i=0; "
     "while ln -s $long kept/$i; do i=$((i + 1)); done; "
