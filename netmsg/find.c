@@ -87,22 +87,19 @@ settings_agree (mach_port_t control, const struct options *options, struct compl
   if (result != KERN_SUCCESS)
     return complain (complaint, "this node's netmsg does not answer: %s; end it with: netmsg stop",
                      wire_error_text (result));
-  if (options->port != DEFAULT_PORT && options->port != port)
+  if (options->given.port && options->port != port)
     return complain (complaint,
                      "this node's netmsg runs already, with port %d; end it first: netmsg stop",
                      port);
-  if (options->silence_seconds != DEFAULT_SILENCE_SECONDS
-      && (int)options->silence_seconds != seconds)
+  if (options->given.silence_seconds && (int)options->silence_seconds != seconds)
     return complain (complaint,
                      "this node's netmsg runs already, with -t %d; end it first: netmsg stop",
                      seconds);
-  if (strcmp (options->key_file, DEFAULT_KEY_FILE) != 0
-      && strcmp (options->key_file, key_file) != 0)
+  if (options->given.key_file && strcmp (options->key_file, key_file) != 0)
     return complain (complaint,
                      "this node's netmsg runs already, with key %s; end it first: netmsg stop",
                      key_file);
-  if (strcmp (options->peers_file, DEFAULT_PEERS_FILE) != 0
-      && strcmp (options->peers_file, peers_file) != 0)
+  if (options->given.peers_file && strcmp (options->peers_file, peers_file) != 0)
     return complain (complaint,
                      "this node's netmsg runs already, with peers %s; end it first: netmsg stop",
                      peers_file);

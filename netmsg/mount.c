@@ -183,7 +183,8 @@ mount_host (struct service *service, const char *host, mach_port_t *root,
     return mount_self (service, host, root, complaint);
   if (peer == NULL)
     return complain (complaint,
-                     "%s: not in %s; add a line there (KEY %s ADDRESS), then run: netmsg stop",
+                     "%s: not in %s; add a line there (KEY %s ADDRESS), then run netmsg stop, and "
+                     "netmsg -s again if this node serves files",
                      host, service->options->peers_file, host);
   member = &service->members[peer - service->peers.list];
   if (!net_resolve (peer, DEFAULT_PORT, &address, complaint))

@@ -70,12 +70,14 @@ take_option (int option, struct options *options, struct complaint *complaint)
       if (!dr_number (optarg, 1, 65535, &number))
         return complain (complaint, "'%s' is not a UDP port (1 to 65535)", optarg);
       options->port = number;
+      options->given.port = true;
       return true;
     case 't':
       if (!dr_number (optarg, 1, SILENCE_SECONDS_MAX, &number))
         return complain (complaint, "'%s' is not a time (1 to %d seconds)", optarg,
                          SILENCE_SECONDS_MAX);
       options->silence_seconds = number;
+      options->given.silence_seconds = true;
       return true;
     case OPTION_NESTING:
       if (!dr_number (optarg, 0, PATH_DEPTH_MAX, &number))
@@ -90,9 +92,11 @@ take_option (int option, struct options *options, struct complaint *complaint)
                           optarg, LINK_TARGET_BYTES);
     case 'k':
       options->key_file = optarg;
+      options->given.key_file = true;
       return true;
     case 'a':
       options->peers_file = optarg;
+      options->given.peers_file = true;
       return true;
     case 'f':
       options->foreground = true;

@@ -37,6 +37,10 @@ struct options
   unsigned nesting; /* a translator hides from paths that have crossed more mounts */
   const char *link; /* a hidden translator is a symbolic link to this path; or NULL */
   bool lazy;        /* a translator asks for its root only when somebody wants it */
+  struct
+  {
+    bool key_file, peers_file, port, silence_seconds;
+  } given; /* on the command line, even if with its default value */
 };
 
 /* Parses the command line into OPTIONS, whose strings point into ARGV.  False: COMPLAINT has the

@@ -66,6 +66,7 @@ use_fails "a host that does not answer" /m4 node3 "$silent"
 
 # Node 1 would wait an hour for node 3.
 serve 1 -t 3600
+fails_with "a running netmsg does not go back to a default" 1 'runs already, with -t 3600;' 'netmsg -t 10 -s /'
 equal "a mount that --nesting hides does not wait for its host" below "$(on 1 'settrans -ac /disk /hurd/tmpfs 1M
 	mkdir -p /disk/m/below; settrans -a /disk/m netmsg --lazy --nesting=0 node3 && ls /disk/m')"
 passes "it does not open the directory below it unasked" on 1 '/tests/cluster/unopened /disk/m'
