@@ -228,12 +228,11 @@ static error_t
 park (struct record_locks *locks, const void *owner, enum lock_kind kind, uint64_t start,
       uint64_t end, const struct parked *what)
 {
+  if (locks_waiting >= TMPFS_LOCKS_WAITING_MAX)
+    return HURD_EUSERS; /* the client asks again */
   struct parked *parked = malloc (sizeof (*parked));
-  if (!parked || locks_waiting >= TMPFS_LOCKS_WAITING_MAX)
-    {
-      free (parked);
-      return HURD_ENOLCK;
-    }
+  if (!parked)
+    return HURD_ENOLCK;
   *parked = *what;
   if (locks_wait (locks, owner, kind, start, end, parked))
     {

@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <hurd/identity.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include "check.h"
@@ -348,6 +350,32 @@ test_false_file (void)
   close (other), close (fd);
 }
 
+static void *
+lock_shared (void *fd)
+{
+  return flock ((long)fd, LOCK_SH) == 0 ? NULL : "failed";
+}
+
+static void
+test_many_waiters (void)
+{
+  enum { WAITERS = 520 }; /* more than tmpfs keeps */
+  pthread_t threads[WAITERS];
+  int holder = open (name, O_RDWR), fd = open (name, O_RDWR), started = 0, locked = 0;
+  void *failed;
+
+  flock (holder, LOCK_EX);
+  while (started < WAITERS
+         && pthread_create (&threads[started], NULL, lock_shared, (void *)(long)fd) == 0)
+    started++;
+  usleep (500'000); /* for their requests to arrive */
+  close (holder);
+  while (started > 0)
+    locked += pthread_join (threads[--started], &failed) == 0 && !failed;
+  check (locked == WAITERS, "any number of threads can wait for a lock", "%d got it", locked);
+  close (fd);
+}
+
 int
 main (int argc, char **argv)
 {
@@ -372,6 +400,7 @@ main (int argc, char **argv)
   test_many_bytes ();
   test_other_descriptors (argv[0]);
   test_false_file ();
+  test_many_waiters ();
   unlink (name);
   return check_result ("posix-locks");
 }
