@@ -49,6 +49,11 @@ change (file_t file, const char *name, char **options)
   error_t error = file_getcontrol (file, &control);
   if (!error)
     error = fsys_set_options (control, text, (mach_msg_type_number_t)used, 0);
+  if (error == HURD_ENOSPC)
+    {
+      fprintf (stderr, "fsysopts: %s: its file system holds more than that size\n", name);
+      return 1;
+    }
   return error ? fail (name, error) : 0;
 }
 

@@ -26,14 +26,14 @@ enum { TIMEOUT_SECONDS_MAX = 40000 }; /* the kernel ends a wait of over 11.9 hou
 
 static const char help[]
     = "usage: settrans [OPTION...] NODE [PROGRAM ARGUMENT...]\n"
-      "Put a translator on NODE. Without PROGRAM, remove the translator.\n"
+      "Put a translator on NODE. Without PROGRAM, end and remove the translator.\n"
+      "PROGRAM ends the active translator too, unless that is a disk with files.\n"
       "If NODE is a symbolic link, its target is meant.\n"
       "  -a           start PROGRAM now (active)\n"
       "  -p           remember PROGRAM in the node: the first access starts it, in the\n"
-      "               directory / (passive; the default). If an active translator runs,\n"
-      "               this needs -a, -g, -k or -o\n"
+      "               directory / (passive; the default)\n"
       "  -c           create NODE if it is missing\n"
-      "  -x           fail if NODE has a translator\n"
+      "  -x           fail if that would replace a translator\n"
       "  -g           ask an active translator to go away; a passive one is still\n"
       "               remembered, unless -p or PROGRAM is given\n"
       "  -f           with -g: even if it is in use, or does not answer\n"
@@ -105,30 +105,26 @@ forget_programs (void)
   usleep (CLOSING_US);
 }
 
-/* Tells whether an active translator makes the request fail.  A disk would lose its files if it had
-   to make way for a passive translator, so the user must ask for that.  */
-static bool
-spares_active (void)
-{
-  return wish.program && !wish.active && !wish.goaway && !wish.orphan;
-}
-
 static int
-flags_for_active (void)
+flags_for_goaway (void)
 {
-  if (wish.keep)
-    return 0;
-  return FS_TRANS_SET | (wish.exclusive || spares_active () ? FS_TRANS_EXCL : 0)
-         | (wish.orphan ? FS_TRANS_ORPHAN : 0);
+  if (wish.force)
+    return FSYS_GOAWAY_FORCE;
+  /* A set-up script that runs twice must not wipe out a disk.  */
+  return wish.program && !wish.goaway ? HURD_FSYS_GOAWAY_SPARE_FILES : 0;
 }
 
 static const char *
-why_busy (void)
+reason_for (error_t error)
 {
+  if (error == HURD_ENOTEMPTY)
+    return "its disk has files, which would be lost; -g ends it anyway";
+  if (error != HURD_EBUSY)
+    return strerror (hurd_to_errno (error));
   if (wish.exclusive)
     return "it already has a translator";
-  if (spares_active ())
-    return "its translator runs; -g ends it, and -k keeps it";
+  if (wish.keep)
+    return "it is in use";
   return wish.force ? "its translator refuses to end"
                     : "its translator is in use; -f ends it anyway";
 }
@@ -140,8 +136,10 @@ set (file_t node, fsys_t control)
   size_t bytes = wish.passive ? join (wish.program, arguments) : 0;
   if (bytes == SIZE_MAX)
     return usage ("the arguments are too long");
-  int passive_flags = wish.passive ? FS_TRANS_SET | (wish.exclusive ? FS_TRANS_EXCL : 0) : 0;
-  int active_flags = flags_for_active ();
+  int exclusive = wish.exclusive ? FS_TRANS_EXCL : 0;
+  int passive_flags = wish.passive ? FS_TRANS_SET | exclusive : 0;
+  /* Without -a the old translator ends too, so that the next access meets the new one. */
+  int active_flags = wish.keep ? 0 : FS_TRANS_SET | exclusive | (wish.orphan ? FS_TRANS_ORPHAN : 0);
   error_t error;
 
   for (int try = 0; try < BUSY_TRIES; try++)
@@ -149,9 +147,8 @@ set (file_t node, fsys_t control)
       bool may_detach = wish.force && !(active_flags & FS_TRANS_ORPHAN);
 
       posix_limit_requests (may_detach ? wish.timeout_s * 1000 : 0);
-      while ((error = file_set_translator (node, passive_flags, active_flags,
-                                           wish.force ? FSYS_GOAWAY_FORCE : 0, arguments, bytes,
-                                           control, MACH_MSG_TYPE_COPY_SEND))
+      while ((error = file_set_translator (node, passive_flags, active_flags, flags_for_goaway (),
+                                           arguments, bytes, control, MACH_MSG_TYPE_COPY_SEND))
              == HURD_EUSERS)
         usleep (CROWDED_US); /* the server has done nothing */
       posix_limit_requests (0);
@@ -162,15 +159,14 @@ set (file_t node, fsys_t control)
                    wish.node);
           active_flags |= FS_TRANS_ORPHAN;
         }
-      else if (error != HURD_EBUSY || active_flags & FS_TRANS_EXCL || try == BUSY_TRIES - 1)
+      else if (error != HURD_EBUSY || wish.exclusive || try == BUSY_TRIES - 1)
         break;
       else
         forget_programs ();
     }
   if (!error)
     return 0;
-  fprintf (stderr, "settrans: %s: %s\n", wish.node,
-           error == HURD_EBUSY ? why_busy () : strerror (hurd_to_errno (error)));
+  fprintf (stderr, "settrans: %s: %s\n", wish.node, reason_for (error));
   return 1;
 }
 

@@ -15,37 +15,7 @@
 #include "lookup.h"
 
 error_t
-option_take (const char *option)
-{
-  static const char max_bytes[] = "--max-bytes=";
-  if (!strcmp (option, "--debug"))
-    {
-      server.debug = true;
-      return 0;
-    }
-  if (!strcmp (option, "--no-promises"))
-    {
-      server.no_promises = true;
-      return 0;
-    }
-  if (strncmp (option, max_bytes, sizeof (max_bytes) - 1))
-    return HURD_EINVAL;
-  return option_take_size (option + sizeof (max_bytes) - 1);
-}
-
-/* Returns the largest size that --max-bytes can set now.  A larger disk would take the machine's
-   last memory before it is full.  */
-static uint64_t
-largest_size (void)
-{
-  uint64_t memory = heap_machine_bytes ();
-  if (!memory)
-    return UINT64_MAX;
-  return MAX (MAX (server.bytes_max, memory / TMPFS_SMALL_PART), heap.used + heap_spare_bytes ());
-}
-
-error_t
-option_take_size (const char *number)
+options_parse_size (struct options *options, const char *number)
 {
   char *end;
   if (!isdigit ((unsigned char)*number))
@@ -61,10 +31,41 @@ option_take_size (const char *number)
       bytes <<= shift;
       end++;
     }
-  if (*end || !bytes)
+  if (*end || bytes < TMPFS_BYTES_MIN)
     return HURD_EINVAL;
-  uint64_t largest = largest_size ();
-  bytes = MIN (bytes, largest);
+  options->bytes_max = bytes;
+  return 0;
+}
+
+error_t
+options_parse (struct options *options, const char *option)
+{
+  static const char max_bytes[] = "--max-bytes=";
+  if (!strncmp (option, max_bytes, sizeof (max_bytes) - 1))
+    return options_parse_size (options, option + sizeof (max_bytes) - 1);
+  if (!strcmp (option, "--debug"))
+    options->debug = true;
+  else if (!strcmp (option, "--no-promises"))
+    options->no_promises = true;
+  else
+    return HURD_EINVAL;
+  return 0;
+}
+
+/* Returns the largest size that --max-bytes can set now.  A larger disk would take the machine's
+   last memory before it is full.  */
+static uint64_t
+largest_size (void)
+{
+  uint64_t memory = heap_machine_bytes ();
+  if (!memory)
+    return UINT64_MAX;
+  return MAX (MAX (server.bytes_max, memory / TMPFS_SMALL_PART), heap.used + heap_spare_bytes ());
+}
+
+static void
+resize (uint64_t bytes)
+{
   server.bytes_max = bytes;
   /* The new table of promises is made before the old one is freed.  */
   heap.max = MAX (heap.max, bytes);
@@ -74,6 +75,23 @@ option_take_size (const char *number)
   heap.reserve = bytes / TMPFS_RESERVE_PART;
   server.size.withheld_bytes = 0;
   size_adjust ();
+}
+
+error_t
+options_apply (const struct options *options)
+{
+  uint64_t before = server.bytes_max;
+  if (options->bytes_max)
+    resize (MIN (options->bytes_max, largest_size ()));
+  /* An overfull disk could open nothing, not even to remove a file.  The table of promises shrinks
+     with the disk, so only a try can tell.  */
+  if (server.bytes_max < before && heap_counted () > server.bytes_max)
+    {
+      resize (before);
+      return HURD_ENOSPC;
+    }
+  server.debug |= options->debug;
+  server.no_promises |= options->no_promises;
   return 0;
 }
 
@@ -174,6 +192,8 @@ S_fsys_goaway (control_t control, mach_port_t reply, mach_msg_type_name_t reply_
   bool is_busy = server.opens || filemap_counts.maps || translators_are_mounted ();
   if ((flags & HURD_FSYS_GOAWAY_UNLINK) || (is_busy && !(flags & HURD_FSYS_GOAWAY_FORCE)))
     return HURD_EBUSY;
+  if ((flags & HURD_FSYS_GOAWAY_SPARE_FILES) && server.store.nodes > 1)
+    return HURD_ENOTEMPTY;
   /* The client gets an error because the server ends, which is what it wanted.  */
   exit (0);
 }
@@ -198,13 +218,11 @@ S_fsys_set_options (control_t control, mach_port_t reply, mach_msg_type_name_t r
   const char *end = data + count;
   if (count && end[-1])
     return HURD_EINVAL;
+  struct options options = {};
   for (const char *option = data; option < end; option += strlen (option) + 1)
-    {
-      error_t error = option_take (option);
-      if (error)
-        return error;
-    }
-  return 0;
+    if (options_parse (&options, option))
+      return HURD_EINVAL;
+  return options_apply (&options);
 }
 
 kern_return_t

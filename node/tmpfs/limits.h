@@ -8,6 +8,7 @@
 /* A free page stays in memory until its whole arena is free.  Such pages count as used, except for
    one arena's worth and this part of --max-bytes.  */
 #define TMPFS_IDLE_PAGES_PART 16u
+#define TMPFS_BYTES_MIN (64u << 10) /* of --max-bytes; a far smaller disk could open nothing */
 /* --max-bytes can give this part of the machine's memory even while none is spare.  */
 #define TMPFS_SMALL_PART 32u
 /* A disk asks init for room whenever it has grown or shrunk by a step.  A disk can always hold one
@@ -68,7 +69,7 @@
    other than root get only a part of the locks and of the watchers: see ids_may_add.  */
 #define TMPFS_LOCKS_HELD_MAX 1024u       /* on one file */
 #define TMPFS_LOCKS_ALL_MAX 16384u       /* on all files */
-#define TMPFS_LOCKS_WAITING_MAX 512u     /* on all files */
+#define TMPFS_LOCKS_WAITING_MAX 512u     /* on all files; one more is EUSERS for root */
 #define TMPFS_LOCK_OWNERS_MAX 4096u      /* processes that have asked for a lock */
 #define TMPFS_LOCK_CYCLE_STEPS_MAX 4096u /* examined when looking for a deadlock */
 #define TMPFS_LOCK_CYCLE_OWNERS_MAX 64u

@@ -22,7 +22,8 @@ static const char help[]
     = "usage: settrans -ac NODE /hurd/tmpfs [[--max-bytes=]N[k|m|g]] [--no-promises] [--debug]\n"
       "A file system in memory.  Its top directory gets the owner and the mode of NODE.\n"
       "  --max-bytes=N   hold at most so many bytes of file data (default: half of the\n"
-      "                  machine's memory); less if a quarter would not stay free\n"
+      "                  machine's memory); less if a quarter would not stay free.\n"
+      "                  N is at least 64k, and fsysopts cannot lower it below the contents\n"
       "  --no-promises   let no change wait for the caches of other machines; see netmsg(8)\n"
       "  --debug         let fsys_get_options tell counts of opens, nodes, ports and paging\n"
       "As the first file system of a machine, started by its init:\n"
@@ -218,6 +219,7 @@ main (int argc, char **argv)
     }
   for (int i = 1; i < argc; i++)
     {
+      struct options options = {};
       if (!strcmp (argv[i], "--help"))
         {
           fputs (help, stdout);
@@ -233,7 +235,7 @@ main (int argc, char **argv)
         }
       else if (argv[i][0] == '-')
         {
-          if (option_take (argv[i]))
+          if (options_parse (&options, argv[i]) || options_apply (&options))
             {
               server_report ("bad option %s; see --help", argv[i]);
               return 2;
@@ -241,9 +243,9 @@ main (int argc, char **argv)
         }
       else if (!MACH_PORT_VALID (device_master))
         {
-          if (option_take_size (argv[i]))
+          if (options_parse_size (&options, argv[i]) || options_apply (&options))
             {
-              server_report ("%s is no size; write it like 64m", argv[i]);
+              server_report ("%s is no size of 64k or more; write it like 64m", argv[i]);
               return 2;
             }
         }

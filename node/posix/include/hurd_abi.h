@@ -229,6 +229,8 @@ struct hurd_timeval
 #define HURD_FSYS_GOAWAY_FORCE 4
 #define HURD_FSYS_GOAWAY_UNLINK 8
 #define HURD_FSYS_GOAWAY_RECURSE 16
+/* The bare node's own: a translator whose files would be lost answers ENOTEMPTY.  */
+#define HURD_FSYS_GOAWAY_SPARE_FILES 0x100
 
 /* st_fstype and f_type values used here.  */
 #define HURD_FSTYPE_TERM 0x0e

@@ -67,10 +67,12 @@ static const struct
     "status=$?; settrans -fg two/servers/socket/1; settrans -fg two; exit $status" },
   { "settrans -g with a program sets it",
     "settrans -cfg idle /hurd/tmpfs && showtrans idle | grep -q tmpfs && settrans idle" },
-  { "a passive translator does not end a running disk",
+  { "a passive translator does not end a disk with files",
     "settrans -ac kept /hurd/tmpfs 1M && : >kept/file && "
     "settrans kept /hurd/tmpfs 2M 2>&1 | grep -q -e '-g ends it' && [ -e kept/file ]" },
-  { "... and -k sets it below that disk",
+  { "... nor does an active one",
+    "! settrans -a kept /hurd/tmpfs 2M 2>/dev/null && [ -e kept/file ]" },
+  { "-k sets a passive translator below that disk",
     "settrans -k kept /hurd/tmpfs 2M && [ -e kept/file ] && showtrans kept | grep -q 2M" },
   { "a disk outlives a settrans -g whose program is refused",
     "mkdir kept/in && settrans -a kept/in /hurd/tmpfs 1M && : >kept/in/file && "
@@ -82,6 +84,15 @@ static const struct
     "while ln -s $long kept/$i; do i=$((i + 1)); done; "
     "! settrans -g kept/in /hurd/tmpfs $long $long $long && [ -e kept/in/file ]; "
     "status=$?; settrans -fg kept/in; settrans -fgp kept; exit $status" },
+  { "fsysopts does not shrink a disk below its contents",
+    "settrans -ac small /hurd/tmpfs 2M && head -c 600000 /dev/zero >small/file && "
+    "fsysopts small --max-bytes=256k 2>&1 | grep -q 'holds more' && fsysopts small | grep -q "
+    "=2097152" },
+  { "... and changes nothing if one option is wrong",
+    "! fsysopts small --max-bytes=1m --wrong 2>/dev/null && fsysopts small | grep -q =2097152" },
+  { "... but shrinks it once the file is gone",
+    "rm small/file && fsysopts small --max-bytes=512k && : >small/file && settrans -g small" },
+  { "a size without its unit makes no disk", "! settrans -a small /hurd/tmpfs 64 2>/dev/null" },
   { "a limit on the size of files keeps no mount out of the table",
     "(ulimit -f 0; settrans -ac limited /hurd/tmpfs 1M) && grep -q /limited /proc/mounts && "
     "settrans -fg limited" },
