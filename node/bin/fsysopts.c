@@ -51,7 +51,9 @@ change (file_t file, const char *name, char **options)
     error = fsys_set_options (control, text, (mach_msg_type_number_t)used, 0);
   if (error == HURD_ENOSPC)
     {
-      fprintf (stderr, "fsysopts: %s: its file system holds more than that size\n", name);
+      fprintf (stderr,
+               "fsysopts: %s: its file system holds more than that size; remove files first\n",
+               name);
       return 1;
     }
   return error ? fail (name, error) : 0;

@@ -108,10 +108,10 @@ forget_programs (void)
 static int
 flags_for_goaway (void)
 {
-  if (wish.force)
-    return FSYS_GOAWAY_FORCE;
   /* A set-up script that runs twice must not wipe out a disk.  */
-  return wish.program && !wish.goaway ? HURD_FSYS_GOAWAY_SPARE_FILES : 0;
+  int spare = wish.program && !wish.goaway ? HURD_FSYS_GOAWAY_SPARE_FILES : 0;
+
+  return spare | (wish.force ? FSYS_GOAWAY_FORCE : 0);
 }
 
 static const char *

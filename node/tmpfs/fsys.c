@@ -189,11 +189,11 @@ S_fsys_goaway (control_t control, mach_port_t reply, mach_msg_type_name_t reply_
 {
   if (!control)
     return HURD_EOPNOTSUPP;
+  if ((flags & HURD_FSYS_GOAWAY_SPARE_FILES) && server.store.nodes > 1)
+    return HURD_ENOTEMPTY;
   bool is_busy = server.opens || filemap_counts.maps || translators_are_mounted ();
   if ((flags & HURD_FSYS_GOAWAY_UNLINK) || (is_busy && !(flags & HURD_FSYS_GOAWAY_FORCE)))
     return HURD_EBUSY;
-  if ((flags & HURD_FSYS_GOAWAY_SPARE_FILES) && server.store.nodes > 1)
-    return HURD_ENOTEMPTY;
   /* The client gets an error because the server ends, which is what it wanted.  */
   exit (0);
 }

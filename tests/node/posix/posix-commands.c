@@ -70,8 +70,8 @@ static const struct
   { "a passive translator does not end a disk with files",
     "settrans -ac kept /hurd/tmpfs 1M && : >kept/file && "
     "settrans kept /hurd/tmpfs 2M 2>&1 | grep -q -e '-g ends it' && [ -e kept/file ]" },
-  { "... nor does an active one",
-    "! settrans -a kept /hurd/tmpfs 2M 2>/dev/null && [ -e kept/file ]" },
+  { "... nor does an active one, even with -f",
+    "! settrans -fa kept /hurd/tmpfs 2M 2>/dev/null && [ -e kept/file ]" },
   { "-k sets a passive translator below that disk",
     "settrans -k kept /hurd/tmpfs 2M && [ -e kept/file ] && showtrans kept | grep -q 2M" },
   { "a disk outlives a settrans -g whose program is refused",
