@@ -180,3 +180,11 @@ pager_has_lost (struct pager *pager, vm_offset_t offset, vm_size_t length)
   pthread_mutex_unlock (&pager->lock);
   return lost;
 }
+
+void
+pager_keep_losses (struct pager *pager, int keeps)
+{
+  engine_enter (pager);
+  pages_keep_losses (pager->pages, keeps);
+  engine_leave (pager);
+}

@@ -45,6 +45,11 @@ int pager_demuxer (mach_msg_header_t *inp, mach_msg_header_t *outp);
    old version of such a page.  */
 int pager_has_lost (struct pager *pager, vm_offset_t offset, vm_size_t length);
 
+/* While KEEPS, lost pages stay errors even if no kernel uses the object.  A program that has seen
+   the lost data may still rely on it, as the holder of a lock does.  The caller needs a reference
+   to PAGER meanwhile, because the losses end with it.  */
+void pager_keep_losses (struct pager *pager, int keeps);
+
 /* Numbers since the pager was created.  */
 struct pager_statistics
 {

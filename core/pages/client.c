@@ -360,13 +360,28 @@ client_forget (struct pages *p, unsigned place, bool lost)
   p->lost_writers += lost && d.wrote;
 }
 
-void
-client_count_down (struct pages *p)
+static void
+forgive_if_unused (struct pages *p)
 {
-  if (--p->clients_count)
+  if (p->clients_count || p->keeps_losses)
     return;
   map_each_active (p, 0, map_pages (p), forgive_page, NULL);
   sets_forgive (p);
+}
+
+void
+client_count_down (struct pages *p)
+{
+  p->clients_count--;
+  forgive_if_unused (p);
+}
+
+void
+pages_keep_losses (struct pages *p, bool keeps)
+{
+  p->keeps_losses = keeps;
+  if (p->lost_writers)
+    forgive_if_unused (p);
 }
 
 static void

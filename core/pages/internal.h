@@ -304,6 +304,7 @@ struct pages
   uint64_t yield_at;             /* when the next client is asked to yield */
   uint32_t last_client;
   uint32_t clients_count;
+  bool keeps_losses; /* see pages_keep_losses */
 
   struct call *first_call, *last_call;
   uint64_t held_back; /* clients that owe a thinning an answer */
@@ -472,7 +473,7 @@ void client_free (struct pages *p, unsigned place);
 /* Removes PLACE from all records of pages.  LOST: changes that it did not return are lost.  */
 void client_forget (struct pages *p, unsigned place, bool lost);
 /* Counts one client less.  After the last one, lost pages are valid again: no client can have seen
-   the lost data.  */
+   the lost data.  `keeps_losses` puts that off.  */
 void client_count_down (struct pages *p);
 /* Adds the pages to C's refused range.  In that range LOCKs are shorter, nothing is read or
    unlocked ahead, and the library's offers are dropped.  */

@@ -171,14 +171,16 @@ enum dr_status pages_change_completed (struct pages *pages, uint64_t now, uint32
 /* memory_object_terminate: the kernel has returned what it had.  DROP follows.  */
 void pages_terminate (struct pages *pages, uint64_t now, uint32_t client);
 /* The control port is a dead name.  Pages of which only this client had the newest version are
-   lost.  Requests for them get lost_error until pages_flush, or until no client is left.  DROP
-   follows.  */
+   lost.  Requests for them get lost_error until pages_flush, or until no client is left (but see
+   pages_keep_losses).  DROP follows.  */
 void pages_client_dead (struct pages *pages, uint64_t now, uint32_t client);
 /* The kernel lives, but takes no messages.  The same happens when it owes an answer for longer than
    limit_us.  Its changes that nobody else has are lost, as with a dead client.  The kernel may come
    back, so LOCKs take away all pages that it may have, and its requests are refused.  DROP
    follows.  */
 void pages_client_silent (struct pages *pages, uint64_t now, uint32_t client);
+/* While KEEPS, lost pages stay lost also when no client is left.  Cannot fail.  */
+void pages_keep_losses (struct pages *pages, bool keeps);
 
 /* --- Events from the store ---------------------------------------------------------- */
 

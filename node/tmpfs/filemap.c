@@ -10,6 +10,7 @@
 #include <hurd_abi.h>
 
 #include "caches.h"
+#include "locks.h"
 #include "pager.h"
 
 struct filemap_counts filemap_counts;
@@ -158,10 +159,30 @@ filemap_send_right (struct user_pager_info *map, bool writable)
   if (!pager)
     return MACH_PORT_NULL;
   map->writable |= writable;
+  filemap_follow_locks (map->node);
   cached_pages_watch (map);
   mach_port_t right = writable ? ports_get_send_right (pager) : pager_create_ro_port (pager);
   filemap_drop_pager (pager);
   return right;
+}
+
+static bool
+are_held (const struct record_locks *locks)
+{
+  return locks && locks->held;
+}
+
+void
+filemap_follow_locks (struct node *node)
+{
+  struct user_pager_info *map = node->filemap;
+  bool keeps = map && map->writable && (are_held (node->locks) || are_held (node->flocks));
+  if (!map || keeps == map->keeps_losses || (keeps && !filemap_ref_pager (map)))
+    return;
+  map->keeps_losses = keeps;
+  pager_keep_losses (map->pager, keeps);
+  if (!keeps)
+    filemap_drop_pager (map->pager);
 }
 
 /* ---- the memory objects of running programs */

@@ -2,8 +2,8 @@
 /* Files as memory objects.
 
    The first io_map of a file makes its pager (libpager), which ends when no kernel has the file
-   mapped any more.  The store has all data of the file, and kernels have copies of pages.  While
-   there is a pager:
+   mapped any more.  A lock can keep it longer (filemap_follow_locks).  The store has all data of
+   the file, and kernels have copies of pages.  While there is a pager:
 
     - Before a client reads the file, the pages that kernels have changed are written to the store.
     - A client's write goes through a mapping of the server's own.  So the pager takes the old page
@@ -56,6 +56,12 @@ error_t filemap_sync_everything (const struct ids *ids);
    counts only when it has heard of its loss.  Until then its programs can lose further changes, and
    *GO_ON is true.  GO_ON may be NULL.  */
 uint32_t filemap_losses (const struct node *node, bool *go_on);
+
+/* Call this when NODE may have got its first lock, or lost its last one.  As long as a file
+   has some lock, its lost pages stay errors even if no kernel maps it.  A dropped kernel's
+   programs can keep their locks.  SQLite takes such a lock as proof that the shared pages are
+   valid, and would overwrite committed transactions.  */
+void filemap_follow_locks (struct node *node);
 
 /* Between these two calls no other request changes the size or the data of NODE.
    filemap_begin_change WAITS, and has the errors of cache_break.  Without a pager

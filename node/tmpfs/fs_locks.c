@@ -79,9 +79,9 @@ finish (struct lock_wait *wait, error_t result)
   locks_waiting--;
 }
 
-/* Returns the locks in *SLOT, a member of a node, and makes them if there are none.  */
+/* Returns the locks in *SLOT, a member of NODE, and makes them if there are none.  */
 static struct record_locks *
-locks_make (struct record_locks **slot)
+locks_make (struct node *node, struct record_locks **slot)
 {
   struct record_locks *locks = *slot;
   if (locks)
@@ -95,6 +95,7 @@ locks_make (struct record_locks **slot)
     locks->next->link = &locks->next;
   all_locks = locks;
   locks->slot = slot;
+  locks->node = node;
   return *slot = locks;
 }
 
@@ -120,8 +121,10 @@ after_change (struct record_locks *locks)
   struct lock_wait *wait;
   /* A lock that belongs to an open file would outlive a client that cannot use it.  */
   end_forsaken_waits (locks);
+  filemap_follow_locks (locks->node); /* the next holder need not inherit the losses */
   while ((wait = locks_next_granted (locks)))
     finish (wait, wait->error ? HURD_ENOLCK : 0);
+  filemap_follow_locks (locks->node);
   if (!locks_are_unused (locks))
     return;
   *locks->link = locks->next;
@@ -269,7 +272,7 @@ change (struct record_locks **slot, open_t open, const void *owner, enum lock_ki
     ;
   if (!*slot && kind == LOCK_NONE)
     return 0;
-  struct record_locks *locks = locks_make (slot);
+  struct record_locks *locks = locks_make (open_node (open), slot);
   if (!locks)
     return HURD_ENOLCK;
   if (!locks_conflict (locks, owner, kind, start, end))

@@ -34,6 +34,7 @@ struct record_locks
 {
   struct record_locks *next, **link; /* links all files with locks; kept by the server */
   struct record_locks **slot;        /* points to this struct; kept by the server */
+  struct node *node;                 /* the locked file; kept by the server */
   struct record_lock *held;          /* the locks of one owner do not overlap */
   unsigned held_count;
   unsigned releases;         /* how often a lock has ended, at least in part */

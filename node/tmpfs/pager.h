@@ -25,6 +25,7 @@ struct user_pager_info
   uint64_t unawaited_us;   /* the earliest time for the next sync for which nobody waits */
   uint64_t supplied_bytes; /* sent to kernels since cached_pages.c took all pages back */
   bool writable;           /* kernels may have changed pages */
+  bool keeps_losses;       /* with a reference to the pager; see filemap_follow_locks */
   bool changing;           /* a request is changing the file, see filemap_begin_change */
   /* While that request changes bytes at the end of the file, readers get only this size.  */
   uint64_t readable_size;

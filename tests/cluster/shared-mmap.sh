@@ -42,4 +42,14 @@ contend() # FILE OTHER USE-OF-NODE-1 USE-OF-NODE-2
 }
 passes "an instruction ends although it needs two contended pages" contend a a add-across add-across
 passes "... also if they belong to two files" contend b c copy-up copy-down
+cluster switch clear >/dev/null
+
+# Node 2 has changed pages when its session ends.  No other kernel maps their files.
+lock() { on 1 "(flock -s /srv/$1 sh -c 'echo; exec sleep 300' &) | read _"; }
+change() { on 2 60 "(/tests/cluster/sweep /mnt/srv/$1 1 1 stay &) | read _"; }
+on 1 'truncate -s 1M /srv/early /srv/late' && lock early && change early && change late && lock late &&
+	on 1 'netmsg stop; sleep 1' || bail_out "node 2 loses the pages of two locked files"
+fails_with "lost pages stay errors while their file is locked" 1 'I/O error' 'cat /srv/early >/dev/null'
+fails_with "... also if the lock is newer than the mapping" 1 'I/O error' 'cat /srv/late >/dev/null'
+passes "... but not for the lock's next holder" on 1 '(usleep 500000; killall sleep) & flock /srv/early cat /srv/early >/dev/null'
 finish
