@@ -111,6 +111,10 @@ filemap_size (const struct node *node)
 {
   return node->size;
 }
+void
+filemap_follow_locks (struct node *node)
+{
+}
 uint32_t
 filemap_losses (const struct node *node, bool *go_on)
 {
