@@ -51,5 +51,5 @@ on 1 'truncate -s 1M /srv/early /srv/late' && lock early && change early && chan
 	on 1 'netmsg stop; sleep 1' || bail_out "node 2 loses the pages of two locked files"
 fails_with "lost pages stay errors while their file is locked" 1 'I/O error' 'cat /srv/early >/dev/null'
 fails_with "... also if the lock is newer than the mapping" 1 'I/O error' 'cat /srv/late >/dev/null'
-passes "... but not for the lock's next holder" on 1 '(usleep 500000; killall sleep) & flock /srv/early cat /srv/early >/dev/null'
+passes "... but not for the lock's next holder" on 1 '(usleep 500000 && killall sleep) & flock /srv/early cat /srv/early >/dev/null'
 finish

@@ -92,7 +92,8 @@ static const struct
     "! fsysopts small --max-bytes=1m --wrong 2>/dev/null && fsysopts small | grep -q =2097152" },
   { "... but shrinks it once the file is gone",
     "rm small/file && fsysopts small --max-bytes=512k && : >small/file && settrans -g small" },
-  { "a size without its unit makes no disk", "! settrans -a small /hurd/tmpfs 64 2>/dev/null" },
+  { "a size without its unit makes no disk",
+    "! settrans -a small /hurd/tmpfs 64 2>said && grep -q 'no size of 64k' said && rm said" },
   { "a limit on the size of files keeps no mount out of the table",
     "(ulimit -f 0; settrans -ac limited /hurd/tmpfs 1M) && grep -q /limited /proc/mounts && "
     "settrans -fg limited" },

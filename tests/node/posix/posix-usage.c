@@ -186,8 +186,8 @@ test_timer_of_ended_child (void)
     pause ();
   bool armed = clock_getcpuclockid (child, &clock) == 0 && timer_create (clock, NULL, &timer) == 0
                && timer_settime (timer, 0, &late, NULL) == 0;
-  kill (child, SIGKILL);
-  waitpid (child, NULL, 0);
+  if (child > 0 && kill (child, SIGKILL) == 0)
+    waitpid (child, NULL, 0);
   check (armed && timer_gettime (timer, &left) == 0 && left.it_value.tv_sec == 0
              && timer_settime (timer, 0, &late, NULL) < 0 && errno == ESRCH
              && timer_delete (timer) == 0,
